@@ -1,6 +1,6 @@
 package io.holdfast.modeswitch;
 
-/** The ways in which a new epoch begins. */
+/** The ways in which a new epoch begins (mode-switch/DESIGN.md). */
 public enum EpochChangeKind {
     /** {@code init} opened the cluster's first epoch. */
     FIRST,

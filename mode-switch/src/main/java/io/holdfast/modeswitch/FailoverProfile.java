@@ -5,6 +5,8 @@ import io.holdfast.standard.FormatException;
 /**
  * The failover profile: who decides that a site is lost, and how long that takes.
  *
+ * <p>Numbered profiles (P), transitions (T) and rules (R) are defined in mode-switch/DESIGN.md.
+ *
  * @param witness the witness's member id; empty in P2
  * @param downMillis the silence after which the other site counts as lost (t_down)
  * @param leaseMillis how long a leader may issue commands after a majority last answered it; 0 in P2

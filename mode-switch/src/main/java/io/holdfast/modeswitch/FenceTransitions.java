@@ -5,7 +5,7 @@ import io.holdfast.standard.Site;
 import java.util.Optional;
 import java.util.Set;
 
-/** Transitions T9 and T10: a member with a superseded epoch stops, archives its log, and rejoins. */
+/** Transitions T9 and T10: a member with a superseded epoch stops, archives its log, and rejoins (mode-switch/DESIGN.md). */
 final class FenceTransitions {
     private FenceTransitions() {}
 

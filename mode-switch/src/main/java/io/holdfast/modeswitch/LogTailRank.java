@@ -15,6 +15,8 @@ import java.util.function.Function;
  * P3 this may be an older lineage that continued while its fork failed. Within a lineage, the highest term and then the longest log
  * wins, as in Raft.
  *
+ * <p>Numbered profiles (P), transitions (T) and rules (R) are defined in mode-switch/DESIGN.md.
+ *
  * @param lineage epoch at which the log's lineage was opened
  * @param known newest epoch of that lineage that its member has applied, or has joined
  * @param term of its last entry

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Transitions T5 to T7: a site collects its members' epoch promises and promotes itself in a new lineage. */
+/** Transitions T5 to T7: a site collects its members' epoch promises and promotes itself in a new lineage (DESIGN.md). */
 final class PromoteTransitions {
     /** How long to wait for further promises when too few logs could be read. */
     private static final long EXTRA_LOGS_WAIT_MILLIS = 5_000;
@@ -93,7 +93,7 @@ final class PromoteTransitions {
     }
 
     /**
-     * Chooses the epoch of a fork. P3 skips the next number, because an unapplied EpochChange in the seed's log may have taken
+     * Chooses a new lineage's epoch. P3 skips the next number, because an unapplied EpochChange in the seed's log may have taken
      * it.
      *
      * <p>If this site was active, an offline member may have promised the other site's next epoch for a switchover. The fork

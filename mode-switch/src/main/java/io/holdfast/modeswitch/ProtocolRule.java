@@ -3,6 +3,8 @@ package io.holdfast.modeswitch;
 /**
  * The protocol rules that the simulation disables one at a time, to show that each is necessary. Rules of {@link SiteStateMachine}
  * and {@link SiteAckTracker} are switched here; those of agents and storage are disabled in their simulated counterparts.
+ *
+ * <p>Numbered profiles (P), transitions (T) and rules (R) are defined in mode-switch/DESIGN.md.
  */
 enum ProtocolRule {
     /** An epoch names the site that owns it, so that two sites never choose the same. */
@@ -53,7 +55,7 @@ enum ProtocolRule {
     FORCE_FENCED,
     /** A switchover past its barrier is taken back by force only (T8f). */
     FORCE_AFTER_BARRIER,
-    /** P3: a fork while Raft still has a leader has to be forced. */
+    /** With a witness (P3), starting a new lineage while Raft still has a leader has to be forced. */
     FORCE_BESIDE_LEADER,
     /** A member that learns of a higher epoch stops all services (T9). */
     FENCE,
@@ -75,7 +77,7 @@ enum ProtocolRule {
     LIVING_STORAGE,
     /** Only admitted members are read by a promotion. */
     READ_ADMITTED,
-    /** A fork's epoch is above every EpochChange in the log that it is seeded with. */
+    /** A new lineage's epoch is above every EpochChange in the log that it is seeded with. */
     FORK_ABOVE_LOG,
     /** A tail of a newer lineage wins over a longer one of an older. */
     NEWEST_LINEAGE_FIRST,

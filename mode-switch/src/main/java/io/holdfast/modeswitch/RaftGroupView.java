@@ -7,6 +7,8 @@ import java.util.Set;
 /**
  * A member's view, in profile P3, of its lineage's Raft group and of its contacts. Not persisted. {@link #NONE} in P2.
  *
+ * <p>Numbered profiles (P), transitions (T) and rules (R) are defined in mode-switch/DESIGN.md.
+ *
  * @param stretched whether the voters span both sites and the witness, so that none has a majority alone. A lineage forked by
  *     force has only its own site's voters, and follows the rules of P2 until the others are added
  * @param term the term in which this member leads; 0 if it does not

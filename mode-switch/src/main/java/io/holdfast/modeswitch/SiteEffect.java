@@ -7,6 +7,8 @@ import java.util.Set;
 /**
  * An action that the site state machine requests. The caller executes them sequentially, in order. Persisting precedes announcing,
  * so a crash between two effects never announces something untrue.
+ *
+ * <p>Numbered profiles (P), transitions (T) and rules (R) are defined in mode-switch/DESIGN.md.
  */
 public sealed interface SiteEffect {
     /** Persist the promise (syncing file and folder), then report {@code PromiseDurable} for this member. */

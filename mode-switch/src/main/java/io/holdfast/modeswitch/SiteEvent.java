@@ -4,7 +4,7 @@ import io.holdfast.standard.Epoch;
 import java.util.List;
 import java.util.Set;
 
-/** An input to a member's site state machine. */
+/** An input to a member's site state machine (mode-switch/DESIGN.md). */
 public sealed interface SiteEvent {
     /**
      * The persisted state at startup; always the first event.

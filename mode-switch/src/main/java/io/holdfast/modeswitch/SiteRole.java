@@ -1,6 +1,6 @@
 package io.holdfast.modeswitch;
 
-/** The role of a site as one of its members sees it, which determines what it may do. */
+/** The role of a site as one of its members sees it, which determines what it may do (mode-switch/DESIGN.md). */
 public enum SiteRole {
     /** The durable role and promise have not been read yet. */
     BOOT,

@@ -13,6 +13,8 @@ import java.util.TreeSet;
  * The state of a member's site state machine. Only {@code role}, {@code epoch}, {@code lineage}, {@code promise} and {@code
  * promisedTo} are persisted, through effects; the rest is lost in a crash.
  *
+ * <p>Numbered profiles (P), transitions (T) and rules (R) are defined in mode-switch/DESIGN.md.
+ *
  * @param epoch the newest epoch of the member's lineage
  * @param lineage the epoch that opened that lineage; in P2, {@code epoch} itself
  * @param promise the highest epoch that it has joined or sealed for

@@ -9,6 +9,8 @@ import java.util.TreeSet;
 /**
  * The configuration of a member's site state machine, set at startup and when a site is added or removed.
  *
+ * <p>Numbered profiles (P), transitions (T) and rules (R) are defined in mode-switch/DESIGN.md.
+ *
  * @param site its own site
  * @param self its member id, {@code node#incarnation}
  * @param ownMembers the admitted members of its own site, itself among them unless it is a storage node: 1 to 3. For the witness:

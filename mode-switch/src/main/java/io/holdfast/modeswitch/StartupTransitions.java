@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Transitions T1 to T4: a starting member confirms its stored or pending role with the others. */
+/** Transitions T1 to T4: a starting member confirms its stored or pending role with the others (mode-switch/DESIGN.md). */
 final class StartupTransitions {
     private StartupTransitions() {}
 

@@ -9,6 +9,8 @@ import java.util.Set;
 /**
  * The transitions of profile P3, where the Raft group spans both sites and the witness. Leadership confirms the role (T3), losing
  * it fences (T11), and an EpochChange entry switches sites (T5, T8b).
+ *
+ * <p>Numbered profiles (P), transitions (T) and rules (R) are defined in mode-switch/DESIGN.md.
  */
 final class StretchedClusterTransitions {
     private StretchedClusterTransitions() {}

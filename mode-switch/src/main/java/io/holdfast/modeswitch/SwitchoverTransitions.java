@@ -5,7 +5,7 @@ import io.holdfast.modeswitch.SiteState.Stage;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** Transition T8: a planned switchover to the other site, without data loss. */
+/** Transition T8: a planned switchover to the other site, without data loss (mode-switch/DESIGN.md). */
 final class SwitchoverTransitions {
     private SwitchoverTransitions() {}
 

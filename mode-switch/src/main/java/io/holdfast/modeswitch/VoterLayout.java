@@ -1,6 +1,6 @@
 package io.holdfast.modeswitch;
 
-/** Decides who votes in a lineage's Raft group in profile P2. The active site's members all do. */
+/** Decides who votes in a lineage's Raft group in profile P2. The active site's members all do (mode-switch/DESIGN.md). */
 public final class VoterLayout {
     private VoterLayout() {}
 

@@ -18,6 +18,8 @@ package io.holdfast.modeswitch;
  *
  * <p>So nothing is UNPROTECTED before the cluster state says ASYNC (R1): in SYNC and ASYNC_WAIT a write waits for the
  * acknowledgement or for that entry, whichever comes first.
+ *
+ * <p>Numbered profiles (P), transitions (T) and rules (R) are defined in mode-switch/DESIGN.md.
  */
 public enum WriteAckRules {
     /** No answer yet; keep waiting. */

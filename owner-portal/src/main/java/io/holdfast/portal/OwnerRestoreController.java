@@ -192,7 +192,7 @@ public class OwnerRestoreController {
                 .toList();
     }
 
-    /** An owner has no option to ask for the last clean backup, so that is preselected after ransomware. */
+    /** Lists the backups to choose from. After ransomware the last clean one is preselected, as owners cannot ask for it. */
     private static RestorePointChoices backupChoices(PortalRequest request, UUID client) {
         var filter = new Requests.PieceFilter(client.toString(), MAX_BACKUPS);
         BackupQuery query = BackupQuery.at(request.now()).whole();

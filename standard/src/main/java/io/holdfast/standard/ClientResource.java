@@ -65,7 +65,7 @@ public record ClientResource(
     private static final Pattern TRAILING_SLASHES = Pattern.compile("(?<=.)/+$");
     private static final int MAX_TOTAL_SOURCE_CHARS = 8_000;
 
-    /** Limits a named source, because its name becomes a folder name in the backup. */
+    /** The maximum length of a source name such as {@code postgres://orders}, which becomes a folder name in the backup. */
     private static final int MAX_NAME_BYTES = 255;
 
     /** Matches {@code user:password@host} in a database URL. */

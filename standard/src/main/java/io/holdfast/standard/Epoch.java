@@ -8,7 +8,7 @@ package io.holdfast.standard;
  * @param site the site that owns this epoch
  */
 public record Epoch(long n, Site site) implements Comparable<Epoch> {
-    /** The largest {@code n}: it must leave room for the site in 64 bits, without the sign. */
+    /** The largest epoch counter: the counter and the 8-bit site are packed into one non-negative long. */
     public static final long MAX_N = (1L << 55) - 1;
 
     /** The largest plausible increase over a known epoch. A change of the active site adds one or two. */

@@ -47,7 +47,7 @@ import picocli.CommandLine.ParameterException;
             "         ops/chaos --workload lifecycle --help"
         })
 public final class ChaosCommand implements Callable<Integer> {
-    /** A soak is checked in runs of this length, so that a history fits in memory and on a page. */
+    /** The length of each separately checked run of a soak test, so that a history fits in memory and on a page. */
     private static final double SOAK_RUN_MINUTES = 10;
 
     private static final double MAX_MINUTES = 60;

@@ -8,6 +8,8 @@ import java.util.stream.Stream;
 /**
  * The machines of one profile of the worked example, with their addresses in 10.0.0.0/8.
  *
+ * <p>Numbered profiles (P), transitions (T) and rules (R) are defined in mode-switch/DESIGN.md.
+ *
  * @param name as {@code init --profile} has it
  * @param local servers of the local site, the one with the storage first
  * @param dr servers of the DR site, likewise

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 final class ResourceEditDeriver {
     private ResourceEditDeriver() {}
 
-    /** Empty for a call that writes no resource of the caller's choice. */
+    /** Returns the resource changes that a call asks for; empty if it writes no resource of the caller's choice. */
     static Optional<Requests.Changes> of(Apis.Call call, ClusterState state) {
         return switch (call.argument()) {
             case ResourceView view when call.name().equals("putResource") -> Optional.of(put(view));

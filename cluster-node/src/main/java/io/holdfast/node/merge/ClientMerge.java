@@ -121,7 +121,7 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
         return "returned-" + client.id() + ".invalid:1";
     }
 
-    /** A retired client still takes part in the address map, so it gives up its addresses. */
+    /** Returns a retired copy of the client. Its addresses are dropped, since retired clients still count in the address map. */
     private static Resource retired(Resource client, String name) {
         Map<String, String> info = new TreeMap<>(client.info());
         info.put("retired", "true");

@@ -16,7 +16,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Repeats the holds and undeletes that a returned site made after the fork, and never its releases. A hold from before the fork that
+ * Repeats the holds and undeletes that a returned site made after the fork (where the sites' logs diverged),
+ * and never its releases. A hold from before the fork that
  * this site has released stays released. Pure.
  */
 final class HoldMerge {

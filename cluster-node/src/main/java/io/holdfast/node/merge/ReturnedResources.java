@@ -21,7 +21,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The resources of a returned site: those at the fork, with the changes in its report. Immutable. */
+/** The resources of a returned site: those from when the sites' logs diverged, with the changes in its report. Immutable. */
 final class ReturnedResources {
     private final Map<UUID, DivergentResource> changes = new TreeMap<>();
     private final Map<UUID, Resource> byId = new TreeMap<>();
@@ -63,7 +63,7 @@ final class ReturnedResources {
         return Optional.ofNullable(byName.get(type, name));
     }
 
-    /** Returns a resource as it was at the fork. */
+    /** Returns a resource as it was when the sites' logs diverged. */
     Optional<Resource> base(UUID id) {
         DivergentResource item = changes.get(id);
         return item == null ? get(id) : item.base();

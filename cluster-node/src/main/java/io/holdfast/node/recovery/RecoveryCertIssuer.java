@@ -166,7 +166,6 @@ final class RecoveryCertIssuer {
                                 .orElse(newId));
     }
 
-    /** Calls a node as the operator. */
     <T> T callAsOperator(NodeAddress node, Function<NodeApi, T> call) {
         try (HttpClient pool = TlsIdentity.newHttpClient(operator)) {
             return call.apply(RestClient.of(pool, new TlsIdentity(operator), node.rest()).api());

@@ -100,7 +100,7 @@ final class ChunkStoreServer {
         return Optional.of(store);
     }
 
-    /** Returns this node's view of its site, for its store's garbage collector (rule G4). */
+    /** Returns this node's view of its site, for its store's garbage collector (rule G4 in GC.md). */
     private GcService.Local localGcState(Epoch epoch, boolean rehearsing) {
         RaftClusterStateStore stateStore = core.stateStore;
         String role = core.authority.role().name();

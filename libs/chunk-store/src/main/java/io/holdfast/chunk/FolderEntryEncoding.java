@@ -9,7 +9,7 @@ import java.util.Optional;
 
 /**
  * A cheap, injective encoding of a folder's entries, whose fingerprint lets a backup detect an unchanged folder without building
- * its nodes. Never stored. References are encoded by id, which determines the key. Starts with eight 0xFF bytes.
+ * its manifest nodes. Never stored. References are encoded by id, which determines the key. Starts with eight 0xFF bytes.
  */
 public final class FolderEntryEncoding {
     private static final int MAX_BYTES = 1 << 20;
@@ -21,7 +21,7 @@ public final class FolderEntryEncoding {
 
     private FolderEntryEncoding() {}
 
-    /** Returns empty if the encoding would be much larger than 1 MiB. */
+    /** Encodes a folder's entries; empty if the encoding would be much larger than 1 MiB. */
     public static Optional<byte[]> of(List<ManifestEntry> entries) {
         FolderEntryEncoding encoding = new FolderEntryEncoding();
         for (ManifestEntry entry : entries) {

@@ -172,8 +172,8 @@ public record Keyring(
     }
 
     /**
-     * Whether this keyring from the cluster state should replace the copy on disk. An earlier revision must not, because the
-     * log is replayed from its start. A later epoch always wins: a differing copy was lost in a failover.
+     * Whether this keyring from the cluster state is newer than the copy on disk. Within an epoch only a higher revision is,
+     * since log replay repeats old revisions. A later epoch always wins: a differing copy holds changes lost in a failover.
      *
      * @param stateEpoch the epoch of the cluster state
      */

@@ -35,7 +35,7 @@ public interface PoolMembership {
         return true;
     }
 
-    /** False until this member knows that it has its share, and while another is unreachable or damaged. */
+    /** Whether this member knows that it has its share of the pool's data, and no other is unreachable or damaged. */
     default boolean isHealthy() {
         return true;
     }

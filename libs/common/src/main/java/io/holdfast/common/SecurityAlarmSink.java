@@ -9,10 +9,10 @@ public interface SecurityAlarmSink {
     /** A peer's certificate is not that of the expected peer. */
     String WRONG_IDENTITY = "wrong-identity";
 
-    /** An epoch that no change of the active site can have led to. */
+    /** Alarm kind: a peer sent an epoch that no failover or switchover can have produced. */
     String IMPOSSIBLE_EPOCH = "impossible-epoch";
 
-    /** An epoch from a peer that may not announce one. */
+    /** Alarm kind: a peer announced an epoch without being entitled to. */
     String FOREIGN_EPOCH = "foreign-epoch";
 
     /** A storage session that has no valid ticket, or exceeds what its ticket allows. */

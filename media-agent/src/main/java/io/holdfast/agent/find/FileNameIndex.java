@@ -77,7 +77,7 @@ public final class FileNameIndex implements AutoCloseable {
     private record Failure(String reason, Instant at) {}
 
     /**
-     * The pieces that the index should contain, according to the latest order.
+     * The pieces that the index should contain, according to the latest search request ({@link FindOrder}).
      *
      * @param pieces the store of each piece, highest priority first
      */
@@ -108,7 +108,7 @@ public final class FileNameIndex implements AutoCloseable {
         this.clock = clock;
     }
 
-    /** Starts indexing missing pieces, waits up to the order's time limit, and searches the pieces indexed so far. */
+    /** Starts indexing missing pieces, waits up to the search's time limit, and searches the pieces indexed so far. */
     public IndexSearch.Result find(FindOrder order, Storages storages)
             throws IOException, InterruptedException {
         try {

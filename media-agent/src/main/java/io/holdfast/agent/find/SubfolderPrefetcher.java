@@ -29,7 +29,7 @@ final class SubfolderPrefetcher implements FrameSource {
     /** The cached frames, least recently used first. */
     private final SequencedMap<ChunkId, byte[]> frames = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** An approximate set, by id prefix, of the nodes already indexed or queued. */
+    /** An approximate set, by id prefix, of the manifest nodes already indexed or queued. */
     private final BitSet seen = new BitSet(SEEN_BITS);
 
     private final List<ChunkId> queuedIds = new ArrayList<>();
@@ -63,7 +63,7 @@ final class SubfolderPrefetcher implements FrameSource {
         }
     }
 
-    /** Fetches the queued nodes, stopping once they fill half of the cache. */
+    /** Fetches the queued manifest nodes, stopping once they fill half of the cache. */
     void fetch() {
         fetchedBytes = 0;
         try {

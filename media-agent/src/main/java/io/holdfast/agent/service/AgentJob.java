@@ -25,7 +25,7 @@ final class AgentJob {
     /** Limits a job's output to the agent's log, since a small crafted piece can cause enough warnings to fill the disk. */
     static final long MAX_LOGGED_CHARS = 16 << 20;
 
-    /** Limits the size of the retained log. Reached only if a piece causes unusually long lines. */
+    /** The maximum size of the job log kept in memory. Reached only if a backup's contents cause unusually long log lines. */
     private static final long MAX_RETAINED_CHARS = 1 << 20;
 
     /** Progress is sent at least this often even if unchanged, so that a watcher can treat silence as a failure. */

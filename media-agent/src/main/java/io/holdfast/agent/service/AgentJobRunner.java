@@ -46,7 +46,7 @@ final class AgentJobRunner implements PackageReceiver.Jobs {
         this.taskFactory = taskFactory;
     }
 
-    /** Returns the running or finished job with the order's id, or starts a new one. */
+    /** Returns the running or finished job with the job order's id, or starts a new one. */
     synchronized AgentJob findOrStartJob(JobOrder order, Epoch epoch) throws IOException {
         UUID id = WireCodec.uuid(order.getJob(), "job id");
         AgentJob known = jobs.get(id);

@@ -55,7 +55,7 @@ final class HookedBackupRunner {
                         .toByteArray();
     }
 
-    /** Wraps a backup in the hooks that its order names. */
+    /** Wraps a backup in the hooks that its job order names. */
     JobTask withHooks(UUID id, BackupOrder order, String source, JobTask work) {
         return withHooks(id, order, source, work, outcome -> outcome.getState().name());
     }

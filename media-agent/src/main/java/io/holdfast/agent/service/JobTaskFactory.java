@@ -73,7 +73,7 @@ final class JobTaskFactory {
     }
 
     /**
-     * Creates the task for an order.
+     * Creates the task for a job order.
      *
      * @throws RuntimeException with a message for the caller if the order is invalid
      */

@@ -85,7 +85,7 @@ import java.util.function.Supplier;
  * The MediaAgent gRPC service: identifies the agent and runs the jobs that nodes order. Thread-safe.
  *
  * <p>A job runs on its own threads and outlives the call that ordered it. Its outcome is made durable before it is reported,
- * and is kept until acknowledged. Repeating an order attaches to the job or returns its outcome, even after a restart.
+ * and is kept until acknowledged. Repeating a job order attaches to the job or returns its outcome, even after a restart.
  *
  * <p>At most {@value #MAX_RUNNING_JOBS} jobs run at once, plus as many restores of other clients' pieces, which might never end.
  * Further jobs queue, except for WAL shipping. Beyond {@value #MAX_OPEN_JOBS} open jobs, orders fail with UNAVAILABLE.
@@ -111,7 +111,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     /**
      * The agent's identity and settings.
      *
-     * @param listen the agent's address, which an order's identifiers must name; for a wildcard host, only the port must match
+     * @param listen the agent's address, which a job order's identifiers must name; for a wildcard host, only the port must match
      * @param guard tracks the highest accepted epoch
      * @param tls the agent's certificate and key, which also open grants
      * @param keys the client's current encryption keys

@@ -151,7 +151,7 @@ public record ReconcileView(
             @Nullable ResourceView base,
             @Nullable ResourceView theirs,
             @Nullable ResourceView ours) {
-        /** The fields that are not the same in base, theirs and ours. Keys are not shown. */
+        /** Returns the fields that differ among the common base and the two sites' versions. Cryptographic keys are not shown. */
         public List<Difference> differences() {
             List<Map<String, String>> all = List.of(fields(base), fields(theirs), fields(ours));
             return all.stream()

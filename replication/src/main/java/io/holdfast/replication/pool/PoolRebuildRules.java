@@ -205,7 +205,7 @@ public final class PoolRebuildRules {
         };
     }
 
-    /** Objects if the absent member may have the only copy of a backup. Backups that began after it left sent it nothing. */
+    /** Returns why not to rebuild if the absent member may hold a backup's only copy. Backups begun after it left are safe. */
     private static Optional<String> onlyCopyObstacle(Instant since, Observation observation) {
         List<Unreplicated> older =
                 observation.unreplicated.stream()

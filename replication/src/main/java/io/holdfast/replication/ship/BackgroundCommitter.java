@@ -63,7 +63,7 @@ final class BackgroundCommitter {
         return new BackgroundCommitter(retryInterval.dividedBy(5), 4, nanoClock);
     }
 
-    /** A single store caches what it has verified, so few of its commits are slow. */
+    /** Creates a committer for a store outside a pool. Such a store caches what it has verified, so few commits are slow. */
     static BackgroundCommitter forSingleStore() {
         return new BackgroundCommitter(Duration.ofSeconds(5), 0, System::nanoTime);
     }

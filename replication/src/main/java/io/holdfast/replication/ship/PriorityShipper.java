@@ -88,7 +88,7 @@ final class PriorityShipper {
     /** The expected pieces at the last check, oldest first. */
     private Map<ChunkId, Piece> pieces = Map.of();
 
-    /** Null until the backlog first exceeds the peer's space. */
+    /** The pieces still to ship; null until the backlog first exceeds the peer's space. */
     private @Nullable UnshippedPieces unshipped;
 
     /** The position of log-order shipping while the backlog does not fit at the peer; otherwise null. */
@@ -102,7 +102,7 @@ final class PriorityShipper {
         final ChunkId id;
         final MarkQueue toOffer = new MarkQueue();
 
-        /** Null until the piece has been expected in two consecutive checks. */
+        /** The piece's client; null until the piece has been expected in two consecutive checks. */
         @Nullable UUID client;
 
         long usedNanos;
@@ -335,7 +335,7 @@ final class PriorityShipper {
         link.awaitDurable();
     }
 
-    /** False when the piece's client has no space for it. */
+    /** Sends a frame to the peer. Returns false if the piece's client has no space for it. */
     private boolean send(Piece piece, ChunkId id, PeerLink link) throws IOException {
         byte[] frame = localStore.read(id);
         UUID payer =

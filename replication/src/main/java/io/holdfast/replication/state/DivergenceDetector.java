@@ -36,7 +36,7 @@ public final class DivergenceDetector {
         ADDITIVE,
         /** Changed at the returned site and different here, or its name is taken here. */
         CONFLICT,
-        /** Reverted at the returned site, or deleted here since the fork. */
+        /** Reverted at the returned site, or deleted here since the sites' logs diverged. */
         OBSOLETE
     }
 

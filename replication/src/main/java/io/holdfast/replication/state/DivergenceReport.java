@@ -11,7 +11,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * The changes that a site, returned after a forced failover, had acknowledged beyond the fork. {@link DivergenceDetector}
+ * The changes that a site, returned after a forced failover, had acknowledged after the logs diverged. {@link DivergenceDetector}
  * computes it at each returned member, and the surviving lineage keeps that of the member with the longest log.
  *
  * @param lineage the divergent lineage

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A resource that a returned site changed beyond the fork.
+ * A resource that a returned site changed after the fork, the last log entry that both sites share.
  *
  * @param base the resource at the fork; empty if it did not exist
  * @param theirs the returned site's last version; empty if deleted

@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * One member's copy of a lineage: its state, and every log entry after it, committed or not. Immutable. A promotion reads one from
  * each member that promised, and continues from the {@linkplain #newest newest} (T6). The state is held as bytes if it came from
  * the network or a file, otherwise as a value; either is converted lazily, at most once.
+ *
+ * <p>Numbered profiles (P), transitions (T) and rules (R) are defined in mode-switch/DESIGN.md.
  */
 public final class LogTail {
     private final UUID lineage;

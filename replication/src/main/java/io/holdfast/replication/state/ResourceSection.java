@@ -314,7 +314,7 @@ final class ResourceSection extends ClusterStateSection {
         }
     }
 
-    /** Saves a resource's value before its first write since the newest fork, as the base for divergence reports. */
+    /** Saves a resource's value before its first write since the last failover; divergence reports compare against that value. */
     private void saveBaseline(UUID id, Optional<VersionedResource> current) {
         if (!baselines.isEmpty()) {
             List<FailoverBaseline> next = new ArrayList<>(baselines);

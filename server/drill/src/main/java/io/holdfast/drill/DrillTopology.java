@@ -9,6 +9,8 @@ import java.util.List;
 /**
  * The servers of a drill's cluster.
  *
+ * <p>Numbered profiles (P), transitions (T) and rules (R) are defined in mode-switch/DESIGN.md.
+ *
  * @param profile {@code p2-small}, {@code p2}, {@code p3-small} or {@code p3}
  * @param local the local site's servers, starting with the one that commands contact
  * @param dr the DR site's servers

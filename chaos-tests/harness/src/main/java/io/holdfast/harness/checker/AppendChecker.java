@@ -79,7 +79,7 @@ public final class AppendChecker {
         }
     }
 
-    /** A read on the abandoned side of a fork may end with elements that the failover dropped. */
+    /** A read from a log branch abandoned in a failover may end with elements that the failover dropped. */
     private static boolean isPrefix(
             List<String> read,
             List<String> list,

@@ -106,7 +106,7 @@ public final class ForkChecker {
         }
     }
 
-    /** A resource that was made and deleted after the fork has not changed, and needs no line in the report. */
+    /** A resource that was made and deleted after the logs diverged has not changed, and needs no line in the report. */
     private static boolean mayBeAbsentAtFork(
             List<Operation> ops, Operation dropped, ResourceWrites writes) {
         Optional<Operation> base =

@@ -38,7 +38,7 @@ final class ResourceWrites {
         return !forkIndexByLineage.isEmpty();
     }
 
-    /** Whether the write was acknowledged beyond a fork, PROTECTED or not. */
+    /** Whether the write was acknowledged after the sites' logs diverged, PROTECTED or not. */
     boolean isBeyondFork(Operation write) {
         return write.isOk()
                 && write.number("index")
@@ -55,12 +55,12 @@ final class ResourceWrites {
         return write.isOk() && !isDropped(write);
     }
 
-    /** Whether the write may be on the abandoned side of a fork. */
+    /** Whether the write may be on a log branch that a failover abandoned. */
     boolean mayBeDropped(Operation write) {
         return isDropped(write) || (hasForks() && write.outcome() == Outcome.UNKNOWN);
     }
 
-    /** Returns the final read. If it or a fork's reconcile report is missing, records a doubt and returns empty. */
+    /** Returns the final read. If it or a failover's reconcile report is missing, records a doubt and returns empty. */
     Optional<Operation> finalRead(CheckResult.Findings findings) {
         for (Operation failover : Operation.ofType(history, OperationType.FAILOVER)) {
             String from = failover.text("fromLineage");

@@ -412,7 +412,7 @@ public final class GroupRestoreCommand extends ApiCommand {
                 .findFirst();
     }
 
-    /** Returns empty if the backup has expired or its storage is unreachable. All settings then count as new. */
+    /** Prepares to read a backup; empty if it has expired or its storage is unreachable. All settings then count as new. */
     private static Optional<ReadGrantInputs> prepareIfAvailable(ClusterClient cluster, UUID piece) {
         try {
             return Optional.of(cluster.read(api -> api.piece(piece)))

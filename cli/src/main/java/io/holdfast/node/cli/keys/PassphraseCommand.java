@@ -62,7 +62,7 @@ final class PassphraseCommand {
             return PassphraseReader.readNew(file);
         }
 
-        /** Empty if the passphrase is to be typed. */
+        /** Reads the passphrase from its file; empty if it is to be typed. */
         Optional<char[]> readFile() throws IOException {
             return file == null ? Optional.empty() : Optional.of(read());
         }

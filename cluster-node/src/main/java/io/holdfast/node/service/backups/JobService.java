@@ -45,7 +45,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts, lists and ends backup and restore jobs on the leader of the active site. Thread-safe.
+/**
+ * Starts, lists and ends backup and restore jobs on the leader of the active site. Thread-safe.
  *
  * @param queries supplies the cluster state, and throws until this node has it
  */

@@ -174,7 +174,7 @@ public final class AgentCredentialUpdater {
         return request.build();
     }
 
-    /** An agent could show any member's certificate, so the subject is checked too. */
+    /** Whether the chain is valid for this client. Checks the subject too, since an agent could show any member's certificate. */
     private boolean isValidFor(Resource client, List<X509Certificate> chain) {
         try {
             return !chain.isEmpty()

@@ -55,7 +55,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Validates and writes resources on the leader. A resource that cannot be parsed is never stored. Thread-safe.
+/**
+ * Validates and writes resources on the leader. A resource that cannot be parsed is never stored. Thread-safe.
  *
  * @param hasPieces whether the catalogs have a piece of a client or catalog that has not expired
  * @param withLiveStatus adds to a client's view what only the leader's memory has

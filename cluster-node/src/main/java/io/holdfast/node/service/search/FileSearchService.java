@@ -309,7 +309,7 @@ public final class FileSearchService implements FindApi {
                 .toList();
     }
 
-    /** Builds an order with one ticket for each storage that holds any of these backups. */
+    /** Builds a search order with one ticket for each storage that holds any of these backups. */
     private FindOrder.Builder order(
             StateQueries queries, Client client, Stream<CatalogRow> pieces) {
         Map<Endpoint, Identifier> inputs = new HashMap<>();

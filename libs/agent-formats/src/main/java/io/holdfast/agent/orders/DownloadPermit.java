@@ -63,7 +63,7 @@ public record DownloadPermit(UUID piece, String path) {
         }
     }
 
-    /** Checks both signatures of an order. @throws RuntimeException that tells the caller why it is refused */
+    /** Checks both signatures of a download order. @throws RuntimeException that tells the caller why it is refused */
     public static DownloadPermit verify(DownloadOrder order, TlsMaterial agent) {
         try {
             signed(order.getConsent())

@@ -158,7 +158,7 @@ public final class GroupRestoreOrderCrypto {
         }
     }
 
-    /** The contents of an order. */
+    /** The contents of a group restore order. */
     public record Terms(
             UUID job,
             Instant expiry,

@@ -315,7 +315,7 @@ final class ChunkIndex {
         return number < durableCount() ? number : -1;
     }
 
-    /** False when no frame of this id was added since the index had this size. Faster than a look-up. */
+    /** Whether a frame with this id may have been added since the index had this size. Faster than a look-up. */
     boolean mayHaveSince(ChunkId id, int size) {
         return tables.mayHave(IdWords.of(id), size);
     }

@@ -359,7 +359,7 @@ public final class FolderChunkStore implements CollectableStore {
         return writer.failure().or(this::diskFailure);
     }
 
-    /** An unreachable disk appears full, so no write gets far enough to report the failure. */
+    /** Probes the disk for a failure. An unreachable disk appears full, so no write gets far enough to report it. */
     private Optional<String> diskFailure() {
         try {
             var _ = fileStore.getUsableSpace();

@@ -208,7 +208,7 @@ final class IndexTables {
         return found;
     }
 
-    /** False when no row from this number on has the key; reads no run. */
+    /** Whether a row numbered {@code from} or higher may have the key. Reads no run file. */
     boolean mayHave(IdWords key, int from) {
         for (Part part : parts.reversed()) {
             if (part.isRun() || part.table.find(key, Integer.MAX_VALUE) >= 0) {

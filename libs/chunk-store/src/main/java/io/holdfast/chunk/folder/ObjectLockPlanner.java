@@ -41,7 +41,7 @@ final class ObjectLockPlanner {
     private final FolderGcExecutor.Reader reader;
     private final PackBackend backend;
 
-    /** For the last few expiry times, the nodes whose subtrees are already covered. */
+    /** The manifest nodes whose subtrees need no further object lock, by lock expiry. Only the last few expiries are kept. */
     private final Map<Long, FrameSet> coveredByExpiry = new LinkedHashMap<>();
 
     ObjectLockPlanner(ChunkIndex index, FolderGcExecutor.Reader reader, PackBackend backend) {

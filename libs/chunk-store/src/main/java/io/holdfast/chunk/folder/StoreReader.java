@@ -99,7 +99,7 @@ public final class StoreReader implements Closeable {
     }
 
     /**
-     * Whether all frames below a root are stored. Reads only nodes not verified before, and no data.
+     * Whether all frames below a root are stored. Reads only manifest nodes not verified before, and no data.
      *
      * @param beforeNode may throw to cancel the check
      */

@@ -64,7 +64,7 @@ public interface CollectableStore extends ChunkStore {
      * Explains why each byte of the store's files is kept or deleted. Reads every node; changes nothing. What is written, deleted
      * or replaced meanwhile may be counted as it was before or after.
      *
-     * @param order the order that a sweep would be given now
+     * @param order the GC order that a sweep would be given now
      * @param fates tells whether each piece is kept, and why
      */
     GcPlan explain(GcEvent.Order order, GcEvent.SyncState standing, GcPlan.Fates fates)

@@ -13,6 +13,8 @@ import java.util.UUID;
  * The GC state of each frame of a store (LIVE, FOSSIL of a run, or DELETED), and the frames that sessions pin. Frames
  * are named by their number in the log. Deterministic; no I/O. Not thread-safe: the store calls it
  * under its lock, so that a resurrection and a deletion of the same frame cannot both happen.
+ *
+ * <p>The numbered G rules are defined in libs/chunk-store/GC.md.
  */
 public final class FrameGcStates {
     private final SortedMap<Long, BitSet> fossilsByRun = new TreeMap<>();

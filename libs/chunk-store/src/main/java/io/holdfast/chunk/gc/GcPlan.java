@@ -108,7 +108,7 @@ public record GcPlan(
      * @param roots every stored PIECE frame
      * @param end the number of frames
      * @param size returns a frame's size; 0 once it is removed
-     * @param order the order that a sweep would be given now
+     * @param order the GC order that a sweep would be given now
      * @param fates checked for cancellation
      * @param unneeded receives each frame whose outcome is WAITS or GOES
      * @throws IOException if a node cannot be read

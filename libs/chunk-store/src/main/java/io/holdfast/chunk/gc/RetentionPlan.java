@@ -39,6 +39,8 @@ import java.util.function.Function;
  *
  * <p>Line 7 goes beyond the protocol: when backups of a source fail for longer than its retention, the
  * last good one must not go by itself. An operator may expire it by name.
+ *
+ * <p>The numbered G rules are defined in libs/chunk-store/GC.md.
  */
 public record RetentionPlan(List<Verdict> verdicts) {
     private static final Comparator<Piece> NEWEST_FIRST =
@@ -52,7 +54,6 @@ public record RetentionPlan(List<Verdict> verdicts) {
     /** The 23 hours of the day on which summer time begins, less a margin for a late start. */
     private static final Duration SHORTEST_DAY = Duration.ofHours(23).minusMinutes(10);
 
-    /** Copies the list. */
     public RetentionPlan {
         verdicts = List.copyOf(verdicts);
     }
@@ -112,7 +113,6 @@ public record RetentionPlan(List<Verdict> verdicts) {
         /** No schedule and no other source. */
         public static final Counting PLAIN = new Counting(Optional.empty(), Set.of());
 
-        /** Copies the set. */
         public Counting {
             alsoFor = Set.copyOf(alsoFor);
         }

@@ -34,6 +34,8 @@ import java.util.function.Predicate;
  * <p>A piece that expires at both sites at once needs no proof: nothing of it is to stay. The second
  * line matters when a policy has become longer since local let a piece go.
  *
+ * <p>The numbered G rules are defined in libs/chunk-store/GC.md.
+ *
  * @param verdicts by source, then newest first
  */
 public record SiteRetentionPlan(List<Verdict> verdicts) {

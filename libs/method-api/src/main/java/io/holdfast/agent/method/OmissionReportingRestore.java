@@ -14,7 +14,7 @@ public final class OmissionReportingRestore implements Method.Transfer {
     private final Method.Restore restore;
     private final Method.Transfer transfer;
 
-    /** Validates the order through {@link Method#target}. */
+    /** Validates the job order through {@link Method#target}. */
     public OmissionReportingRestore(Method method, Method.Restore restore) {
         this.restore = restore;
         this.transfer = method.target(restore);

@@ -60,7 +60,7 @@ final class ChunkUploader implements AutoCloseable {
         final JobMonitor monitor;
         final ChunkIdSet claimedIds = new ChunkIdSet();
 
-        /** Holds only chunks whose ids are already claimed, so that a node referring to one waits for its upload. */
+        /** Holds only chunks whose ids are already claimed, so that a manifest node referring to one waits for its upload. */
         final RecentChunkCache recentChunks = new RecentChunkCache();
 
         /** Frames that are sealed but not yet sent; at most a few batches. */
@@ -241,7 +241,7 @@ final class ChunkUploader implements AutoCloseable {
         }
     }
 
-    /** Uploads this worker's batch, then any node batches that have become ready. */
+    /** Uploads this worker's batch, then any manifest node batches that have become ready. */
     void flush() {
         sendBatch();
         sendReadyNodes();
@@ -259,7 +259,7 @@ final class ChunkUploader implements AutoCloseable {
         }
     }
 
-    /** Sends all remaining nodes. Every uploader of the job must have been flushed. */
+    /** Sends all remaining manifest nodes. Every uploader of the job must have been flushed. */
     void finish() {
         shared.closeBatch();
         flush();

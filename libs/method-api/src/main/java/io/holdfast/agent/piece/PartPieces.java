@@ -48,7 +48,7 @@ public final class PartPieces {
 
     private final Set<Unfinished> unfinishedFolders = ConcurrentHashMap.newKeySet();
 
-    /** The entries of finished folders whose node is not sent yet, by node id. */
+    /** The entries of finished folders whose manifest node is not sent yet, by node id. */
     private final Map<ChunkId, List<ManifestEntry>> unsentFolders = new ConcurrentHashMap<>();
 
     /** The growing chunk lists of large files that have no folder entry yet. */
@@ -124,7 +124,7 @@ public final class PartPieces {
         unfinishedFolders.add(folder);
     }
 
-    /** Records that a folder's node is written. Its entries stay tracked until the node is sent. */
+    /** Records that a folder's manifest node is written. Its entries stay tracked until the node is sent. */
     public void finished(Unfinished folder, Reference node, List<ManifestEntry> entries) {
         if (unsent.contains(node.id())) {
             unsentFolders.put(node.id(), entries);
@@ -132,7 +132,7 @@ public final class PartPieces {
         unfinishedFolders.remove(folder);
     }
 
-    /** Whether a chunk or node is still waiting for upload. A node is sent only after all its descendants. */
+    /** Whether a chunk or manifest node is still waiting for upload. A node is sent only after all its descendants. */
     public boolean isUnsent(ChunkId id) {
         return unsent.contains(id);
     }

@@ -46,7 +46,7 @@ public final class PieceWriter {
     /** Counted in chunks of average size. Bounds memory use, since every 2,500 chunks need a manifest node. */
     private static final long MAX_CHUNKS_PER_FILE = 1 << 27;
 
-    /** The limit per folder. The next backup seals and offers any further nodes again. */
+    /** The limit per folder. The next backup seals and offers any further manifest nodes again. */
     private static final int MAX_REMEMBERED_NODES = 1 << 14;
 
     private final Spec spec;
@@ -385,13 +385,13 @@ public final class PieceWriter {
             return stream(in, before::get, chunks);
         }
 
-        /** Writes the node of a folder, whose entries are sorted by name as unsigned bytes. */
+        /** Writes the manifest node of a folder, whose entries are sorted by name as unsigned bytes. */
         public Reference folder(List<ManifestEntry> entries) throws IOException {
             return manifest.writeDirectory(entries);
         }
 
         /**
-         * Like {@link #folder(List)}, but reuses unchanged nodes.
+         * Like {@link #folder(List)}, but reuses unchanged manifest nodes.
          *
          * @param before the folder's nodes in a stored piece, by fingerprint; these are neither sealed nor offered again
          * @param nodes receives the current nodes, plus the top node under the fingerprint of all entries
@@ -421,7 +421,7 @@ public final class PieceWriter {
             return top;
         }
 
-        /** Writes the node of the piece's top folder, adding the entries of the {@link Beside} sources. */
+        /** Writes the manifest node of the piece's top folder, adding the entries of the {@link Beside} sources. */
         public Reference top(List<ManifestEntry> entries) throws IOException {
             topFolderWritten = true;
             if (extraContents.isEmpty()) {
@@ -439,7 +439,7 @@ public final class PieceWriter {
             return folder(List.copyOf(all.values()));
         }
 
-        /** Writes the node of a folder that was written slice by slice, each by {@link #folder}. */
+        /** Writes the manifest node of a large folder from its slices: ranges of entries already written by {@link #folder}. */
         public Reference joined(List<ManifestWriter.Slice> slices) throws IOException {
             return manifest.joinSlices(slices);
         }

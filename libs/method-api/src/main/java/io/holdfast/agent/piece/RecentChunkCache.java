@@ -45,7 +45,7 @@ final class RecentChunkCache {
         reference.copyKeyTo(slots, at + KEY_OFFSET);
     }
 
-    /** A fingerprint is a keyed hash, so its leading bits are uniformly distributed. */
+    /** Picks the cache slot by the fingerprint's leading bits, which are uniformly distributed since it is a keyed hash. */
     private static int slotOffset(ByteBuffer fingerprint) {
         return (fingerprint.getInt(fingerprint.position()) & SLOTS - 1) * SLOT_BYTES;
     }

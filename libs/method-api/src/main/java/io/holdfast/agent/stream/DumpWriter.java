@@ -30,7 +30,7 @@ public final class DumpWriter {
     private final Map<String, ManifestEntry> streams = new HashMap<>();
     private final Map<String, DumpWriter> folders = new HashMap<>();
 
-    /** Folders whose node is written already. */
+    /** Folders whose manifest node is written already. */
     private final Map<String, PieceWriter.Contents> closedFolders = new HashMap<>();
 
     private List<PieceWriter.Contents> treeContents = List.of();
@@ -74,7 +74,7 @@ public final class DumpWriter {
         return context.backup().order().getShipWal();
     }
 
-    /** Whether the order lets the method skip reading what it knows to be unchanged. */
+    /** Whether the job order lets the method skip reading what it knows to be unchanged. */
     public boolean incremental() {
         return context.backup().incremental();
     }
@@ -179,7 +179,7 @@ public final class DumpWriter {
         return latestDump(context.source());
     }
 
-    /** Like {@link #previousDump}, for another source whose piece the order names. */
+    /** Like {@link #previousDump}, for another source whose piece the job order names. */
     public Optional<StoredDump> latestDump(String source) throws IOException {
         return context.earlier().find(source);
     }
@@ -248,7 +248,7 @@ public final class DumpWriter {
         return writeFolder(context.lane(), name, context.backupTimeMicros(), children);
     }
 
-    /** Writes the node of a folder whose children are already written. */
+    /** Writes the manifest node of a folder whose children are already written. */
     static PieceWriter.Contents writeFolder(
             PieceWriter.Lane lane,
             String name,

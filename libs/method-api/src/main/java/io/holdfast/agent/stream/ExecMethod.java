@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 
 /**
  * The method for anything that a program can write and read back: {@code exec://NAME} or {@code exec://NAME/WHAT}. The folder
- * {@code exec/NAME} of the agent is the allow-list, and an order carries no command:
+ * {@code exec/NAME} of the agent is the allow-list, and a job order carries no command:
  *
  * <table>
  * <caption>What is in that folder</caption>

@@ -9,7 +9,7 @@ import java.util.Optional;
  * @param dataBytes the size without all-zero blocks
  */
 public record ImageSize(long bytes, long dataBytes) {
-    /** Empty if the backup has no such stream. */
+    /** Returns the size of a stored disk image; empty if the backup has no such stream. */
     public static Optional<ImageSize> of(StoredDump stored, String stream) {
         return Optional.ofNullable(stored.files().get(stream))
                 .map(image -> new ImageSize(image.size(), image.dataBytes()));

@@ -272,7 +272,7 @@ public final class StoredDump {
         return folders.keySet().stream().sorted().toList();
     }
 
-    /** Returns this folder as an entry for another piece, with its recursive byte and file totals. */
+    /** Returns a manifest entry by which a new backup can reuse this stored folder, with its recursive byte and file totals. */
     PieceWriter.Contents contentsAs(byte[] name) throws IOException {
         long bytes = files.values().stream().mapToLong(ManifestEntry::size).sum();
         long count = files.size();

@@ -81,7 +81,7 @@ public final class StreamBackup {
         };
     }
 
-    /** Returns the backup of several sources, some of them dumps. A source without a method fails without affecting the others. */
+    /** Creates the transfer that backs up several sources, including dumps. A source that lacks its method fails alone. */
     public static Method.Transfer ofSeveral(Method.Backup backup, MethodRegistry methods) {
         Map<String, StreamMethod.Dumper> dumpersBySource = new LinkedHashMap<>();
         for (NamedSource named : backup.order().getNamedList()) {

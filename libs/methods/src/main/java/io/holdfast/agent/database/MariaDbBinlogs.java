@@ -46,7 +46,7 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
 
     private static final String MAGIC = "fe62696e";
 
-    /** Replayed transactions are new to this server's log, so they must not reuse their original GTIDs. */
+    /** Matches assignments of the original GTID, which a replayed transaction must not reuse: it is new to this server's log. */
     private static final Pattern GTID_ASSIGNMENT =
             Pattern.compile(
                     "/\\*M?!100001 SET @@session\\.(gtid_seq_no|gtid_domain_id|server_id)=");

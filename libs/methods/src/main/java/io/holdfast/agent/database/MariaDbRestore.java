@@ -49,7 +49,7 @@ final class MariaDbRestore {
         this.failures = new MariaDbFailedObjects(target, output.has(RestoreUndoLog.SKIP_FAILED));
     }
 
-    /** Returns the outcome's message. */
+    /** Restores the database, to the point in time {@code until} if given, and returns the job's result message. */
     String run(Optional<Instant> until) throws IOException {
         String what = "Database " + target;
         boolean exists = server.userDatabases(monitor).contains(target);

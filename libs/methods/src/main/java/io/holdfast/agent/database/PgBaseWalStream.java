@@ -53,7 +53,7 @@ final class PgBaseWalStream implements AutoCloseable {
         this.lastCheckNanos = System.nanoTime() - CHECK_INTERVAL.toNanos();
     }
 
-    /** False where {@code pg_basebackup} must fetch the WAL itself. The stream then only gives the backup its fingerprint. */
+    /** Whether this stream supplies the WAL. If not, {@code pg_basebackup} fetches it and this gives only the fingerprint. */
     boolean suppliesWal() {
         return suppliesWal;
     }

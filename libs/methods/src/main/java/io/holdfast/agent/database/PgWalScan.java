@@ -87,7 +87,7 @@ final class PgWalScan {
         }
     }
 
-    /** Empty if the WAL lacks the end of the base backup, as that of a standby does. */
+    /** Returns the WAL fingerprint at the base backup's end; empty if the WAL lacks that end, as a standby's does. */
     Optional<PgWalFingerprint> backupEnd() {
         return backupEnd;
     }

@@ -126,7 +126,7 @@ final class GuestBackup {
         }
     }
 
-    /** Empty for a network disk. */
+    /** Returns the disk's local image; empty for a network disk. */
     private Optional<QemuImage> image(GuestDefinition.Disk disk) throws IOException {
         return host.path(disk).map(path -> new QemuImage(path, disk.format()));
     }

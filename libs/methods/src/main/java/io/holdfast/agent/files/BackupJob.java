@@ -53,7 +53,7 @@ public final class BackupJob {
      * What to back up, and how.
      *
      * @param job UUIDv7
-     * @param epoch encoded epoch of the order: part of the cache's key
+     * @param epoch encoded epoch of the job order: part of the cache's key
      * @param record the catalog's fields; the size and {@code optional} are completed by the job
      * @param source absolute path, as bytes
      * @param incremental whether unchanged files may be taken from the cache

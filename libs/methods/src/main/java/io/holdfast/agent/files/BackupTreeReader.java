@@ -765,7 +765,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             }
         }
 
-        /** Writes a folder's node, and enters it in the parent. */
+        /** Writes a folder's manifest node, and enters it in the parent. */
         private void writeFolder(FolderInProgress folder) throws IOException {
             List<ManifestEntry> entries = new ArrayList<>(folder.entriesSoFar());
             entries.sort(Comparator.comparing(ManifestEntry::name, Arrays::compareUnsigned));

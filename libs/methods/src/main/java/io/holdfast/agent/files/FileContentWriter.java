@@ -59,8 +59,8 @@ final class FileContentWriter implements AutoCloseable {
     }
 
     /**
-     * A chunk to fetch: number {@code index} of the batch's file number {@code file}, shared by {@code files} consecutive
-     * files.
+     * A chunk to fetch, with its first file's position in the batch, its index in that file, and how many files in a row
+     * share it.
      */
     private record PendingChunk(Reference chunk, int file, int index, int files) {
         PendingChunk withOneMoreFile() {

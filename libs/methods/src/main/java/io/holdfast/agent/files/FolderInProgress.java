@@ -41,7 +41,7 @@ final class FolderInProgress implements PartPieces.Unfinished {
     /** The index of the source that contains this folder; -1 for an ancestor of the sources. */
     final int sourceIndex;
 
-    /** Null unless this is a slice. */
+    /** The part of a large folder that this object stands for; null for a whole folder. */
     final LargeFolderSlicer.@Nullable Slice slice;
 
     /** The written slices of a sliced folder. Each also has an entry, so that a part piece retains it. */

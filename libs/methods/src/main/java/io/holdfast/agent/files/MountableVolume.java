@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A file system that an agent mounts for one job at a time: a disk of the storage network, or another system's export. The
- * file {@code volumes} in the agent's folder lists them, as {@code fstab} would, and an order can only choose one by its name.
+ * file {@code volumes} in the agent's folder lists them, as {@code fstab} would, and a job order can only choose one by its name.
  *
  * @param home the agent's folder
  * @param name {@code DEVICE}, {@code HOST} or {@code HOST/DISK}

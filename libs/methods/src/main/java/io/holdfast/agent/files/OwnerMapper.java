@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * Decides who owns a restored file. A piece keeps name and number of each user and group, and another system may give
  * the same name another number. The name wins; the job's log says so once for each name. Thread-safe.
  *
- * <p>The backup's number stays when the backup has no name, when this system lacks the name, and when the order says
+ * <p>The backup's number stays when the backup has no name, when this system lacks the name, and when the job order says
  * {@code numeric-owners}. It also stays when either number is 0: root keeps its files, and gets no setuid program of
  * somebody else. Access control lists keep their numbers, because a piece has no names for those.
  */

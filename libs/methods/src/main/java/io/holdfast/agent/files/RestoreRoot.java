@@ -73,7 +73,7 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
         return normalize(record.root() + "/" + spec.from());
     }
 
-    /** Returns an empty list for a piece with a single source. */
+    /** Returns the source paths of a multi-source backup; empty if it has a single source. */
     static List<String> allSources(CatalogRecord record) {
         return record.optional()
                 .getOrDefault(CatalogRecord.SOURCES, "")

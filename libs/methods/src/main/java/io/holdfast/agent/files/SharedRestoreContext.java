@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** The state shared by a restore's threads: the order, the first failure, and the failed files. Thread-safe. */
+/** The state shared by a restore's threads: the job order, the first failure, and the failed files. Thread-safe. */
 final class SharedRestoreContext {
     /** Bounds the memory for tracking failed hard-linked files; beyond it the restore fails. */
     private static final int MAX_FAILED_INODES = 100_000;

@@ -113,7 +113,7 @@ final class ParallelPoolReader {
         }
     }
 
-    /** A read has no side effects, so a member that stalls is treated as gone. */
+    /** Converts a read failure. A stalled pool member is treated as gone, which is safe because reads have no side effects. */
     private static RemoteException toRemoteException(Throwable e) {
         return e instanceof RemoteException.Unavailable && e.getCause() == null
                 ? new RemoteException.Unknown(String.valueOf(e.getMessage()), e)

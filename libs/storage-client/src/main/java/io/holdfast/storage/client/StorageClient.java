@@ -102,7 +102,7 @@ public final class StorageClient implements StorageTarget {
      * Opens a session for a job, as its agent.
      *
      * @param identifier physical output of a backup or input of a restore
-     * @param ticket that came with the order
+     * @param ticket that came with the job order
      */
     @Override
     public StorageSession openSession(

@@ -13,7 +13,7 @@ public interface ComputeGrid extends AutoCloseable {
     /** The discovery port. Jobs are sent to the next higher one. */
     int PORT = 9874;
 
-    /** The maximum size of an order or a result. */
+    /** The maximum size of a task's request or result. */
     int MAX_MESSAGE_BYTES = 16 << 20;
 
     /** Runs jobs on this member's own store. */

@@ -10,7 +10,7 @@ public enum TaskKind {
     REBALANCE(true),
     SCRUB(true),
     VERIFY(true),
-    /** Never retried: the order depends on point-in-time checks, so the leader issues a new one. */
+    /** Never retried: the task's request depends on point-in-time checks, so the leader issues a new one. */
     MARK(false),
     /** Never retried, like {@link #MARK}. */
     SWEEP(false);

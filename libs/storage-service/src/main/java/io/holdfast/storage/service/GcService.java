@@ -73,6 +73,8 @@ import org.slf4j.LoggerFactory;
  * The gRPC service Collector over a store. An order runs in a thread of its own, one at a time; a lower epoch is refused, durably
  * (G7). The leader's facts about this site are combined with the local node's, so a leader with stale information deletes nothing.
  * Thread-safe.
+ *
+ * <p>The numbered G rules are defined in libs/chunk-store/GC.md.
  */
 public final class GcService extends CollectorGrpc.CollectorImplBase implements AutoCloseable {
     /** The peer roles that may call this service. */
@@ -101,7 +103,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
     private @Nullable Running currentRun;
     private @Nullable CollectedWork lastResult;
 
-    /** Detects duplicates: an order may arrive both directly and, later, through the grid. */
+    /** Detects duplicates: a GC order may arrive both directly and, later, through the grid. */
     private final Queue<UUID> recentRuns = EvictingQueue.create(MAX_RECENT_RUNS);
 
     private boolean markFailed;
@@ -423,7 +425,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                 .build();
     }
 
-    /** Starts an order unless it was started before, and waits up to {@code timeout} for its result. */
+    /** Starts a GC order unless it was started before, and waits up to {@code timeout} for its result. */
     private CollectReply startOrAwait(UUID run, TaskKind kind, Work work, Duration timeout) {
         Running awaited;
         synchronized (this) {

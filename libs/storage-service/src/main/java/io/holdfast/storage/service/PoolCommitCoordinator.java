@@ -182,7 +182,7 @@ final class PoolCommitCoordinator {
                                 .build());
     }
 
-    /** A member's message may reveal its folders, so the sender gets only the error code. */
+    /** Logs a pool member's failure. The sender gets only the error code, since the message may reveal the member's folders. */
     private void onMemberFailed(String node, RemoteException why) {
         log.warn("Storage {} has not done its part of a commit: {}", node, why.getMessage());
         if (why instanceof RemoteException.Refused refused && !PoolSession.isMemberGone(why)) {

@@ -125,7 +125,8 @@ public final class PoolTaskClient {
                 if (!report.get().getCollect().getUnderWay()) {
                     return GcClient.parseResult(report.get().getCollect());
                 }
-                // Poll without the order, so that a restarted member does not run it again.
+                // Poll without the task's request, so that a restarted member does not run it
+                // again.
                 send(pollRequest);
             }
         }

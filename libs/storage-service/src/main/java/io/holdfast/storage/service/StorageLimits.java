@@ -41,7 +41,7 @@ public record StorageLimits(
     /** Sized for the heap and cores of this process. */
     public static final StorageLimits DEFAULT = of(OptionalInt.empty(), Duration.ofMinutes(30));
 
-    /** The server time that a client may use in one go. */
+    /** The burst allowance of a client's rate limit on storage server processing time. */
     private static final long BURST_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     /** @param configuredStreams empty to derive the number from the heap and cores */

@@ -227,7 +227,7 @@ public final class ConnectionLimiter implements AutoCloseable {
             return authenticated;
         }
 
-        /** False once it has authenticated, was evicted or is closed. */
+        /** Whether the connection still awaits authentication, and is neither evicted nor closed. */
         public boolean isPending() {
             synchronized (ConnectionLimiter.this) {
                 return pending.contains(this);

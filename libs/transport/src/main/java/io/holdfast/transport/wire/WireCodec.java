@@ -133,7 +133,7 @@ public final class WireCodec {
         return BitSet.valueOf(bytes.toByteArray());
     }
 
-    /** Returns the catalog record that an order specifies for a new piece, with a size of 0. */
+    /** Returns the catalog record that a job order specifies for a new piece, with a size of 0. */
     public static CatalogRecord record(UUID piece, PieceFields fields) {
         return new CatalogRecord(
                 piece,

@@ -39,7 +39,7 @@ final class SmtpSender {
     private static final Pattern STATUS_PATTERN =
             Pattern.compile("[2-5]\\d\\d(?:[ -][245]\\.\\d{1,3}\\.\\d{1,3})?");
 
-    /** An unsupported or too weak mechanism (RFC 4954), and the codes of Exchange Online. */
+    /** Matches SMTP replies that rule out password login: unsupported or weak mechanism (RFC 4954), Exchange Online's codes. */
     private static final Pattern PASSWORDS_DISABLED_PATTERN =
             Pattern.compile("(504|534).*|.* 5\\.7\\.(30|139)");
 

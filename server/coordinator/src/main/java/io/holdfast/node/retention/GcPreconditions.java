@@ -23,7 +23,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The leader's facts about each site that allow or freeze deletion there (GC.md, G4). Thread-safe.
+/**
+ * The leader's facts about each site that allow or freeze deletion there (GC.md, G4). Thread-safe.
  *
  * @param abandonDelay how long after an operator abandons a site it counts as lost
  */

@@ -56,6 +56,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Expiries caused by an operator, manually or by a policy change, take effect after a delay in which they can be undone. Locked
  * pieces cannot be expired.
+ *
+ * <p>The numbered G rules are defined in libs/chunk-store/GC.md.
  */
 public final class RetentionService {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionService.class);

@@ -21,7 +21,7 @@ final class StoreGcDriver {
     }
 
     /**
-     * The part of an order that depends on the other site's copies.
+     * The part of a GC order that depends on the other site's copies.
      *
      * @param needed whether the store deletes any piece that the other site keeps
      * @param kept the expired PIECE frames that the other site was seen to hold

@@ -22,6 +22,8 @@ import java.util.stream.Stream;
 /**
  * Proof that the stores of one site hold the pieces that it keeps (G5), so that the other site's store may delete them. Pure.
  *
+ * <p>The numbered G rules are defined in libs/chunk-store/GC.md.
+ *
  * @param queries the cluster state from before the stores were queried
  * @param responses the stores' responses about the PIECE frames of {@code queriedPieces}
  * @param queriedPieces the expired pieces that one site still keeps, in request order

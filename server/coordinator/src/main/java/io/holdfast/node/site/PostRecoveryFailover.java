@@ -67,7 +67,7 @@ public final class PostRecoveryFailover implements AutoCloseable {
         return tails;
     }
 
-    /** Saves the order to take over with an epoch higher than {@code above}. */
+    /** Saves the operator's instruction to take over with an epoch higher than {@code above}. */
     public static void writeOrder(Path dataDir, Epoch above, String operator, String reason)
             throws IOException {
         DurableFile.write(

@@ -190,7 +190,7 @@ public record RaftMembershipManager(
         }
     }
 
-    /** Reopens the lineage on a node that had left it for a fork. The node continues with the log that it closed. */
+    /** Reopens the lineage on a node that had left it for a new one. The node continues with the log that it closed. */
     private void reopen(
             NodeAddress node, NodeDescription description, RaftGroupSpec spec, Epoch epoch) {
         if (description.lineage().equals(Optional.of(spec.lineage()))) {

@@ -43,6 +43,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Implements the commands that change the active site, including their writes to the cluster state. One command at a time; a
  * repeated one (same operation id) gets the same answer.
+ *
+ * <p>Numbered profiles (P), transitions (T) and rules (R) are defined in mode-switch/DESIGN.md.
  */
 public final class SiteSwitchService {
     private static final Logger LOG = LoggerFactory.getLogger(SiteSwitchService.class);

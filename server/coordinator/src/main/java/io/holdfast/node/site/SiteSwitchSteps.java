@@ -60,6 +60,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The Raft and disk steps of a change of the active site: promises, log tails, lineages, the archive of what diverged. Holds no decision.
  * Blocking; thread-safe.
+ *
+ * <p>Numbered profiles (P), transitions (T) and rules (R) are defined in mode-switch/DESIGN.md.
  */
 public final class SiteSwitchSteps implements SiteDependencies.Steps {
     private static final Logger LOG = LoggerFactory.getLogger(SiteSwitchSteps.class);
@@ -197,7 +199,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
 
     // Log tails
 
-    /** A member acknowledges nothing below its promise, so its log is complete whenever it is read. */
+    /** Reads the members' log tails. Each is complete whenever read: a member acknowledges nothing below its promised epoch. */
     @Override
     public Logs readTails(Epoch epoch, Set<String> members) throws IOException {
         Set<String> wanted = new TreeSet<>(members);

@@ -339,7 +339,7 @@ public record TopologyManager(
         }
     }
 
-    /** Completes a site's removal (step S4) once every node knows of it. Call from the thread that adopts members. */
+    /** Completes a site's removal (S4 in {@link TopologyChangeSteps}) once all nodes know. Call on the member adoption thread. */
     public void finishRemoval() {
         Mbr current = mbr();
         Optional<Site> leaving = current.leaving();

@@ -325,7 +325,7 @@ public final class StoreGcClients {
         Optional<GcClient.Work> send(GcClient client, UUID run) throws RemoteException;
     }
 
-    /** Gives an order as a task of the stores' grid, and directly to those that the grid does not reach. */
+    /** Sends a GC order as a task of the stores' grid, and directly to those that the grid does not reach. */
     private List<Store> runOnStores(
             List<Store> stores,
             GcRun.Work work,

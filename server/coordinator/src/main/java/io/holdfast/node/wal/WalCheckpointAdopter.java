@@ -97,7 +97,7 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
     /** The checkpoints of {@code jobs} were stored after all pieces of {@code earlier}, and before all of {@code later}. */
     private record Search(Set<UUID> jobs, Set<ChunkId> earlier, Set<ChunkId> later) {}
 
-    /** A backup that was merged, or is not protected, may have reached a store after the checkpoints, so it bounds no search. */
+    /** Returns backups that bound the search. Omits merged or unprotected ones, which may be stored after the checkpoints. */
     private static Set<ChunkId> endedBefore(ClusterState state, UUID client, long micros) {
         return headers(
                 state.jobsOf(client).stream()

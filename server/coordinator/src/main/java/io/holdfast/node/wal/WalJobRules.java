@@ -91,7 +91,7 @@ record WalJobRules(
         report.jobs().stream()
                 .filter(job -> job.client().equals(client) && job.isBackup())
                 .forEach(job -> unfinished.put(job.job(), job.openedMicros()));
-        // The report omits a job that was open at the fork and is still open at that site.
+        // The report omits a job that was open at the failover and is still open at that site.
         Set<String> sources = new HashSet<>();
         for (JobRecord job : state.jobsOf(client)) {
             if (job.isLogShipping()

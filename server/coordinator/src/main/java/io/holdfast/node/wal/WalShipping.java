@@ -208,7 +208,7 @@ public final class WalShipping {
         }
     }
 
-    /** A job's WAL is confirmed or not as a whole, so the job ends when another machine enters service. */
+    /** Whether another machine has entered service. The job then ends, because its WAL is confirmed only as a whole. */
     private boolean hasServiceChanged(ClusterState state, JobRecord job) {
         String source = WalJobRules.sourceOf(job);
         Site now = machineInService(state, job.client(), source);

@@ -124,7 +124,7 @@ public final class ApiViewFactory {
                         .orElseGet(() -> queries.view(pair.input()));
     }
 
-    /** Whether a piece has expired at DR only (G5). It would then be lost with the local site, as if never replicated. */
+    /** Whether a piece has expired at DR only (G5 in GC.md). It would be lost with the local site, as if never replicated. */
     private static boolean isExpiredAtDrOnly(ClusterState state, UUID piece) {
         return state.soleKeepingSite(piece).equals(Optional.of(Site.LOCAL));
     }

@@ -159,7 +159,7 @@ public final class GroupRestorer implements Runnable {
         }
     }
 
-    /** False during a switchover, which waits for writes to stop. The other site then continues the jobs. */
+    /** Whether this node may run jobs. Not in a switchover, which waits for writes to stop; the other site continues them. */
     private boolean mayWork() {
         return site.mayCommand() && site.state().pendingSwitchover().isEmpty();
     }

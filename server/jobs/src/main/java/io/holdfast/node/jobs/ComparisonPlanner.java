@@ -27,7 +27,7 @@ record ComparisonPlanner(StateQueries queries, NodeRpcClients rpcClients, JobRec
     /** Bounds the pieces that are added to a ticket. */
     private static final int MAX_BASELINES = 8;
 
-    /** Adds the comparisons to an order, and their pieces to its ticket. */
+    /** Adds the comparisons to a job order, and their pieces to its ticket. */
     void addTo(BackupOrder.Builder order, TicketBody.Builder ticket) {
         if (!backup.isLiveBackup()) {
             return;

@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds jobs' identifiers and catalog rows. Pure. The identifiers contain everything an order needs (piece, include and
+ * Builds jobs' identifiers and catalog rows. Pure. The identifiers contain everything a job order needs (piece, include and
  * overwrite are params), so a new leader can rebuild the same order from the cluster state and attach to the running job.
  */
 public final class JobPlanner {
@@ -81,7 +81,7 @@ public final class JobPlanner {
     }
 
     /**
-     * Checks what an order will need: both ends of each pair, and the client's dedup domain.
+     * Checks what a job order will need: both ends of each pair, and the client's dedup domain.
      *
      * @throws ApiException when an address does not resolve at the active site, or the key is gone
      */

@@ -499,7 +499,7 @@ public final class JobRunner implements AutoCloseable {
     }
 
     /**
-     * If the job is stopped meanwhile, notifies the agent. The order is still sent, since an earlier leader may have started
+     * If the job is stopped meanwhile, notifies the agent. The job order is still sent, since an earlier leader may have started
      * it.
      */
     private void prepare(JobRecord job, Follower follower)
@@ -555,7 +555,7 @@ public final class JobRunner implements AutoCloseable {
         clearWaiting(job.id(), follower);
     }
 
-    /** Also serves as the reachability probe. A refusal counts as reachable, and is reported when the order is sent. */
+    /** Also serves as the reachability probe. A refusal counts as reachable, and is reported when the job order is sent. */
     private boolean isOldAgent(JobRecord job) throws RemoteException {
         Endpoint agent = JobPlanner.agentOf(stateStore.queries(), job);
         try {

@@ -296,7 +296,7 @@ public final class NodeRpcClients implements AutoCloseable {
         return new CatalogClient(channel(endpoint, PeerIdentity.NODE), this::context, deadline);
     }
 
-    /** The catalog of a row's origin, as it is served at the active site. */
+    /** Returns a client for the catalog that first recorded this backup, using its address at the active site. */
     public CatalogClient catalogOf(StateQueries queries, CatalogRecord row) {
         return catalog(
                 catalogAddressAt(

@@ -339,7 +339,7 @@ public final class StateQueries {
 
     // Address resolution
 
-    /** Resolves an identifier at the active site, except that a failed-over storage resolves to where it is served. */
+    /** Maps an identifier's logical addresses to the active site or, for a failed-over storage, to the site serving it. */
     AddressResolution resolve(Identifier logical) {
         return resolver().resolve(logical, placement);
     }

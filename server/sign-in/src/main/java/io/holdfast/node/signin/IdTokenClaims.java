@@ -33,7 +33,7 @@ public record IdTokenClaims(String userName, String key) {
 
     /** Fetches the JSON of the provider's UserInfo endpoint. */
     interface UserInfo {
-        /** Empty if the provider has no such endpoint. */
+        /** Fetches the user info; empty if the provider has no such endpoint. */
         Optional<String> fetch() throws IOException;
     }
 

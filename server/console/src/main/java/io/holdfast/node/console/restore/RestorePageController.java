@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /** Serves the steps of the Restore page. */
 @PageController
 class RestorePageController {
-    /** A small job ends within this time, so that the next page shows its outcome even without JavaScript. */
+    /** How long to wait for a small job to end, so that the next page shows its outcome even without JavaScript. */
     private static final Duration SHORT_JOB_WAIT = Duration.ofSeconds(2);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
