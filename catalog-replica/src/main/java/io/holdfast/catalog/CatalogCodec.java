@@ -110,7 +110,7 @@ final class CatalogCodec {
     static OutboxEntry entry(io.holdfast.catalog.proto.v1.OutboxEntry entry) {
         if (entry.getSeq() < 1) {
             throw new FormatException(
-                    "outbox sequence number", Long.toString(entry.getSeq()), 0, "1 or more");
+                    "outbox sequence number", Long.toString(entry.getSeq()), "1 or more");
         }
         CatalogChange change =
                 switch (entry.getChangeCase()) {
@@ -123,7 +123,6 @@ final class CatalogCodec {
                             throw new FormatException(
                                     "outbox entry " + entry.getSeq(),
                                     "no change that this version knows",
-                                    0,
                                     "recorded, forgotten or rebuilt");
                 };
         return new OutboxEntry(entry.getSeq(), Epoch.decode(entry.getEpoch()), change);

@@ -31,7 +31,6 @@ public record PageToken(long backupTimeMicros, UUID piece) {
             throw new FormatException(
                     "page token",
                     HexFormat.of().formatHex(bytes),
-                    0,
                     "the next_page_token of an earlier answer");
         }
         ByteBuffer in = ByteBuffer.wrap(bytes, 1, BYTES - 1);

@@ -31,6 +31,6 @@ public enum AckPolicy {
                 return policy;
             }
         }
-        throw new FormatException("ack policy", word, 0, "availability or protection");
+        throw new FormatException("ack policy", word, "availability or protection");
     }
 }

@@ -18,7 +18,7 @@ public record EndpointSiteMap(Site active, Map<Endpoint, Site> overrides) {
     public EndpointSiteMap {
         overrides = Map.copyOf(overrides);
         if (active == Site.WITNESS || overrides.containsValue(Site.WITNESS)) {
-            throw new FormatException("placement", "witness", 0, "local or dr");
+            throw new FormatException("placement", "witness", "local or dr");
         }
     }
 

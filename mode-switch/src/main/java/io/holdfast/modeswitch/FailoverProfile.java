@@ -68,19 +68,18 @@ public record FailoverProfile(
                 }
             }
             throw new FormatException(
-                    "auto-failover-requires", word, 0, "metadata or protected-backups");
+                    "auto-failover-requires", word, "metadata or protected-backups");
         }
     }
 
     public FailoverProfile {
         if ((kind == Kind.P3) == witness.isEmpty()) {
-            throw new FormatException("witness", witness, 0, "a member id in P3, nothing in P2");
+            throw new FormatException("witness", witness, "a member id in P3, nothing in P2");
         }
         if (kind == Kind.P3 && (downMillis <= 0 || leaseMillis <= 0 || driftMillis < 0)) {
             throw new FormatException(
                     "times",
                     downMillis + ", " + leaseMillis + ", " + driftMillis,
-                    0,
                     "t_down and lease above 0 ms, drift not below 0 ms");
         }
     }

@@ -45,10 +45,10 @@ public record SiteStateMachineConfig(
         ownMembers = java.util.Collections.unmodifiableSet(new TreeSet<>(ownMembers));
         peerMembers = java.util.Collections.unmodifiableSet(new TreeSet<>(peerMembers));
         if (site == Site.WITNESS && !profile.witness().equals(self)) {
-            throw new FormatException("witness", self, 0, "the profile's, " + profile.witness());
+            throw new FormatException("witness", self, "the profile's, " + profile.witness());
         }
         if (site != Site.WITNESS && peerMembers.contains(self)) {
-            throw new FormatException("member", self, 0, "none of the other site's");
+            throw new FormatException("member", self, "none of the other site's");
         }
         checkSize(ownMembers);
         if (!peerMembers.isEmpty() || site != Site.LOCAL || profile.hasWitness()) {
@@ -138,7 +138,7 @@ public record SiteStateMachineConfig(
 
     private static void checkSize(Set<String> members) {
         if (members.isEmpty() || members.size() > 3) {
-            throw new FormatException("members of a site", members.toString(), 0, "1 to 3");
+            throw new FormatException("members of a site", members.toString(), "1 to 3");
         }
     }
 

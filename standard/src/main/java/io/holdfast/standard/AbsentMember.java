@@ -62,7 +62,7 @@ public record AbsentMember(String node, State state, Instant since, String obsta
                     Instant.parse(words.length > 1 ? words[1] : ""),
                     words.length > 2 ? words[2] : "");
         } catch (IllegalArgumentException | DateTimeParseException _) {
-            throw new FormatException("pool, info '" + key + "'", text, 0, "STATE TIME [REASON]");
+            throw new FormatException("pool, info '" + key + "'", text, "STATE TIME [REASON]");
         }
     }
 

@@ -298,7 +298,6 @@ public record AlertResource(
             throw new FormatException(
                     "mail address",
                     text,
-                    0,
                     "an address, as in ops@example.org or Ops <ops@example.org>");
         }
         return text;

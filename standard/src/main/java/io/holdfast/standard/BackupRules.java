@@ -82,24 +82,23 @@ public record BackupRules(
         exclude = List.copyOf(exclude);
         if (exclude.size() > MAX_PATTERNS) {
             throw new FormatException(
-                    "client exclude", exclude.size() + " patterns", 0, "at most " + MAX_PATTERNS);
+                    "client exclude", exclude.size() + " patterns", "at most " + MAX_PATTERNS);
         }
         exclude.forEach(pattern -> ResourceInfo.requireText("client exclude", pattern));
         if (excludeLarger.isPresent() && excludeLarger.get() < 1000) {
             throw new FormatException(
                     "client excludeLarger",
                     excludeLarger.get().toString(),
-                    0,
                     "at least 1kB; a size with its unit, such as 10MB");
         }
         runBefore.ifPresent(BackupRules::requireProgram);
         runAfter.ifPresent(BackupRules::requireProgram);
         if (!runLimit.isPositive() || runLimit.compareTo(MAX_RUN_LIMIT) > 0) {
-            throw new FormatException("client runLimit", runLimit.toString(), 0, "1s to 24h");
+            throw new FormatException("client runLimit", runLimit.toString(), "1s to 24h");
         }
         if (bandwidth.isPresent() && bandwidth.get() < 1000) {
             throw new FormatException(
-                    "client bandwidth", bandwidth.get().toString(), 0, "at least 1kB in a second");
+                    "client bandwidth", bandwidth.get().toString(), "at least 1kB in a second");
         }
     }
 
@@ -109,7 +108,6 @@ public record BackupRules(
             throw new FormatException(
                     "client program",
                     name,
-                    0,
                     "the name of a program in the agent's folder 'hooks', not a path or a command");
         }
     }

@@ -25,7 +25,7 @@ public record BackupWindow(LocalTime opens, LocalTime closes) {
                 return new BackupWindow(opens, closes);
             }
         }
-        throw new FormatException("window", text, 0, "HH:MM-HH:MM, as in 22:00-06:00");
+        throw new FormatException("window", text, "HH:MM-HH:MM, as in 22:00-06:00");
     }
 
     private static boolean hasAmOrPm(String time) {

@@ -25,7 +25,7 @@ public final class BooleanParser {
     /** The value; throws a {@link FormatException} if the text is not a boolean. */
     public static boolean parse(String text) {
         return tryParse(text)
-                .orElseThrow(() -> new FormatException("truth value", text, 0, "true or false"));
+                .orElseThrow(() -> new FormatException("truth value", text, "true or false"));
     }
 
     private static Set<String> splitWords(String words) {

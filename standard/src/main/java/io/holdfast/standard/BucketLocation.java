@@ -30,25 +30,21 @@ public record BucketLocation(String bucket, String prefix, String account) {
     public BucketLocation {
         if (!account.isEmpty() && !account.matches("[a-z0-9]{3,24}")) {
             throw new FormatException(
-                    "storage account", account, 0, "3 to 24 lower-case letters and digits");
+                    "storage account", account, "3 to 24 lower-case letters and digits");
         }
         if (!account.isEmpty() && !bucket.matches("(?=.{3,63}$)[a-z0-9]+(-[a-z0-9]+)*")) {
             throw new FormatException(
-                    "container name",
-                    bucket,
-                    0,
-                    "3 to 63 lower-case letters, digits and single '-'");
+                    "container name", bucket, "3 to 63 lower-case letters, digits and single '-'");
         }
         if (!BUCKET.matcher(bucket).matches()) {
             throw new FormatException(
-                    "bucket name", bucket, 0, "3 to 63 lower-case letters, digits, '.' and '-'");
+                    "bucket name", bucket, "3 to 63 lower-case letters, digits, '.' and '-'");
         }
         for (String word : prefix.isEmpty() ? new String[0] : prefix.split("/", -1)) {
             if (prefix.length() > MAX_PREFIX_LENGTH || !SEGMENT_PATTERN.matcher(word).matches()) {
                 throw new FormatException(
                         "prefix",
                         prefix,
-                        0,
                         "words of letters, digits, '_', '.' and '-' between slashes, at most %s characters"
                                 .formatted(MAX_PREFIX_LENGTH));
             }
@@ -67,7 +63,6 @@ public record BucketLocation(String bucket, String prefix, String account) {
             throw new FormatException(
                     "place in object storage",
                     text,
-                    0,
                     "s3://BUCKET/PREFIX or azure://ACCOUNT/CONTAINER/PREFIX");
         }
         return new BucketLocation(

@@ -34,7 +34,7 @@ public final class ByteSize {
         String size = rate.replaceFirst("(?i) ?/ ?s(ec)?$|(?<=b)ps$", "");
         if (size.matches(".*[KMGT]i?b")) {
             throw new FormatException(
-                    "rate", text, 0, "B for bytes or bit for bits, as in 20MB/s or 100Mbit/s");
+                    "rate", text, "B for bytes or bit for bits, as in 20MB/s or 100Mbit/s");
         }
         return parseBytes(text, size, 1);
     }
@@ -62,7 +62,6 @@ public final class ByteSize {
         throw new FormatException(
                 "size",
                 text,
-                0,
                 "a number of bytes such as 500MB or 2GB, without thousands separators");
     }
 

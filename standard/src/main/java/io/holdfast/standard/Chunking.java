@@ -24,7 +24,6 @@ public record Chunking(int minBytes, int averageBytes, int maxBytes, int normali
             throw new FormatException(
                     "chunking",
                     minBytes + "/" + averageBytes + "/" + maxBytes + "/" + normalization,
-                    0,
                     "64 <= min < average < max <= 4 MiB, average a power of two, level 0 to 3");
         }
     }

@@ -89,7 +89,6 @@ public record ClientResource(
                 throw new FormatException(
                         "client source path",
                         source,
-                        0,
                         "an absolute path of at most 4096, or METHOD://NAME as postgres://orders");
             }
             Matcher nonCanonical = NON_CANONICAL_PATH.matcher(source);
@@ -107,7 +106,6 @@ public record ClientResource(
             throw new FormatException(
                     "client sources",
                     sources.size() + " paths",
-                    0,
                     "1 to %s, of %s characters together"
                             .formatted(MOST_SOURCES, MAX_TOTAL_SOURCE_CHARS));
         }
@@ -119,17 +117,16 @@ public record ClientResource(
             throw new FormatException(
                     "client",
                     name,
-                    0,
                     "a device to have the one source %s and no rules for files, and no other client to have a tag"
                             .formatted(SETTINGS));
         }
         if (drAddress.isPresent() && drAddress.get().equals(address)) {
             throw new FormatException(
-                    "client DR address", address.toString(), 0, "another one than at local");
+                    "client DR address", address.toString(), "another one than at local");
         }
         if (shipWal && sources.stream().noneMatch(WalSource::isBase)) {
             throw new FormatException(
-                    "client", name, 0, "a source such as pgbase://main, or no shipWal");
+                    "client", name, "a source such as pgbase://main, or no shipWal");
         }
     }
 
@@ -235,17 +232,16 @@ public record ClientResource(
             throw new FormatException(
                     "client source",
                     named.method() + "://...",
-                    0,
                     "a name without a password: that belongs in a file on the client");
         }
         if (named.isTree() && !alone) {
             throw new FormatException(
-                    "client source", source, 0, "no other source beside files of another system");
+                    "client source", source, "no other source beside files of another system");
         }
         String folder = Source.path(source).substring(named.method().length() + 3);
         if (folder.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES) {
             throw new FormatException(
-                    "client source", source, 0, "a name of at most " + MAX_NAME_BYTES + " bytes");
+                    "client source", source, "a name of at most " + MAX_NAME_BYTES + " bytes");
         }
     }
 

@@ -20,14 +20,10 @@ public record ContactResource(String name, String phone, Optional<Site> site) {
         ResourceInfo.requireText("contact name", name);
         if (!PHONE.matcher(phone).matches()) {
             throw new FormatException(
-                    "phone of contact '" + name + "'",
-                    phone,
-                    0,
-                    "a number, as in +90 262 555 01 19");
+                    "phone of contact '" + name + "'", phone, "a number, as in +90 262 555 01 19");
         }
         if (site.equals(Optional.of(Site.WITNESS))) {
-            throw new FormatException(
-                    "site of contact '" + name + "'", "witness", 0, "local or dr");
+            throw new FormatException("site of contact '" + name + "'", "witness", "local or dr");
         }
     }
 

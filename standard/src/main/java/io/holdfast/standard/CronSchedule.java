@@ -103,7 +103,7 @@ public final class CronSchedule {
         fields[4] = (fields[4] | fields[4] >> 7) & 0x7f;
         boolean matchEitherDayField = !star[2] && !star[4];
         if (!matchEitherDayField && !dayExists(fields[2], fields[3])) {
-            throw new FormatException(ERROR_SUBJECT, text, 0, "a day of the month that exists");
+            throw new FormatException(ERROR_SUBJECT, text, "a day of the month that exists");
         }
         return new CronSchedule(text, fields, matchEitherDayField);
     }

@@ -53,7 +53,7 @@ public record Deed(String who, String action, String subject, Result result, Str
                     return result;
                 }
             }
-            throw new FormatException("result", word, 0, "done, waits, refused, failed or unknown");
+            throw new FormatException("result", word, "done, waits, refused, failed or unknown");
         }
     }
 

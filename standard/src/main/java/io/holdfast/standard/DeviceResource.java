@@ -62,12 +62,11 @@ public record DeviceResource(
             throw new FormatException(
                     "device storages",
                     String.join(",", storages),
-                    0,
                     "nodes with commas between, each once");
         }
         if (!storages.isEmpty() && BucketLocation.isLocation(location)) {
             throw new FormatException(
-                    "device location", location, 0, "a path: a pool keeps nothing in a bucket");
+                    "device location", location, "a path: a pool keeps nothing in a bucket");
         }
         var _ = Endpoint.ofHost(ip);
         if (storage.port().isEmpty()) {
@@ -80,7 +79,6 @@ public record DeviceResource(
             throw new FormatException(
                     "device location",
                     location,
-                    0,
                     "an absolute path, s3://BUCKET/PREFIX or azure://ACCOUNT/CONTAINER/PREFIX");
         }
     }
@@ -125,7 +123,7 @@ public record DeviceResource(
         }
         var refusal =
                 new FormatException(
-                        "time", text, 0, "a time of at least 10s, as in 12h or 3d; or never");
+                        "time", text, "a time of at least 10s, as in 12h or 3d; or never");
         Duration time;
         try {
             time = TimeSpan.parse(text);

@@ -29,14 +29,14 @@ public record DomainKeyResource(
     public DomainKeyResource {
         ResourceInfo.requireText("domain key name", name);
         if (keyEpoch < 1) {
-            throw new FormatException("key epoch", Integer.toString(keyEpoch), 0, "1 or more");
+            throw new FormatException("key epoch", Integer.toString(keyEpoch), "1 or more");
         }
         slots = Collections.unmodifiableSortedMap(new TreeMap<>(slots));
         slots.forEach((slot, sealed) -> {
             ResourceInfo.requireText("key slot name", slot);
             if (sealed.length == 0 || sealed.length > MAX_SLOT_BYTES) {
                 throw new FormatException(
-                        "key slot", slot, 0, "1 to " + MAX_SLOT_BYTES + " sealed bytes");
+                        "key slot", slot, "1 to " + MAX_SLOT_BYTES + " sealed bytes");
             }
         });
     }
@@ -86,7 +86,7 @@ public record DomainKeyResource(
         try {
             return UUID.fromString(text);
         } catch (IllegalArgumentException e) {
-            throw new FormatException("dedup domain", text, 0, "a UUID");
+            throw new FormatException("dedup domain", text, "a UUID");
         }
     }
 
@@ -94,7 +94,7 @@ public record DomainKeyResource(
         try {
             return Integer.parseInt(text);
         } catch (NumberFormatException e) {
-            throw new FormatException("key epoch", text, 0, "a whole number from 1");
+            throw new FormatException("key epoch", text, "a whole number from 1");
         }
     }
 

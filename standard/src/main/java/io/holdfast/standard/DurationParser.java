@@ -64,7 +64,7 @@ public final class DurationParser {
         }
         Duration duration = parse(text);
         if (!duration.truncatedTo(unit).equals(duration)) {
-            throw new FormatException("duration", text, 0, "whole " + Letters.lower(unit.name()));
+            throw new FormatException("duration", text, "whole " + Letters.lower(unit.name()));
         }
         return duration.dividedBy(unit.getDuration());
     }
@@ -72,7 +72,7 @@ public final class DurationParser {
     private static void rejectAmbiguousUnit(String text) {
         if (AMBIGUOUS_M_UNIT.matcher(ParserSupport.trim(text)).matches()) {
             throw new FormatException(
-                    "duration", text, 0, "'min' for minutes or 'mo' for months: m could be either");
+                    "duration", text, "'min' for minutes or 'mo' for months: m could be either");
         }
     }
 
@@ -106,9 +106,6 @@ public final class DurationParser {
 
     private static FormatException invalid(String text) {
         return new FormatException(
-                "duration",
-                text,
-                0,
-                "a number with s, m, h or d, as in 90s; or 1h30m, 4 weeks, P30D");
+                "duration", text, "a number with s, m, h or d, as in 90s; or 1h30m, 4 weeks, P30D");
     }
 }

@@ -19,7 +19,7 @@ public record Endpoint(String host, OptionalInt port) {
     public Endpoint {
         String canonical = HostNames.canonical(host, ERROR_SUBJECT, host, 0);
         if (!canonical.equals(host)) {
-            throw new FormatException(ERROR_SUBJECT, host, 0, "the canonical form " + canonical);
+            throw new FormatException(ERROR_SUBJECT, host, "the canonical form " + canonical);
         }
         if (port.isPresent() && (port.getAsInt() < 1 || port.getAsInt() > 65535)) {
             throw new FormatException(

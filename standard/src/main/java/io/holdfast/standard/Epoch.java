@@ -19,7 +19,7 @@ public record Epoch(long n, Site site) implements Comparable<Epoch> {
 
     public Epoch {
         if (n < 0 || n > MAX_N) {
-            throw new FormatException("epoch", Long.toString(n), 0, "0 to " + MAX_N);
+            throw new FormatException("epoch", Long.toString(n), "0 to " + MAX_N);
         }
     }
 
@@ -37,7 +37,7 @@ public record Epoch(long n, Site site) implements Comparable<Epoch> {
     public static Epoch parse(String text) {
         int dot = text.indexOf('.');
         if (dot < 1 || !text.chars().limit(dot).allMatch(c -> c >= '0' && c <= '9') || dot > 17) {
-            throw new FormatException("epoch", text, 0, "NUMBER.SITE, for example 3.dr");
+            throw new FormatException("epoch", text, "NUMBER.SITE, for example 3.dr");
         }
         return new Epoch(
                 Long.parseLong(text.substring(0, dot)), Site.ofWord(text.substring(dot + 1)));

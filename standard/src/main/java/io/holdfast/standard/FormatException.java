@@ -46,6 +46,11 @@ public final class FormatException extends IllegalArgumentException {
         return text.length() <= 200 ? text : text.substring(0, 200) + "…";
     }
 
+    /** For a text that is wrong as a whole. */
+    public FormatException(String subject, String text, String expected) {
+        this(subject, text, 0, expected);
+    }
+
     /** The whole text that was refused. */
     public String text() {
         return text;

@@ -76,7 +76,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
                     "':' and a port");
         }
         if (!METHOD.matcher(method).matches()) {
-            throw new FormatException(ERROR_SUBJECT, method, 0, METHOD_HINT);
+            throw new FormatException(ERROR_SUBJECT, method, METHOD_HINT);
         }
         requirePairedSurrogates(location);
         String printed = print(endpoint, method, params, location);
@@ -104,7 +104,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
             public Positional {
                 requirePairedSurrogates(value);
                 if (value.isEmpty()) {
-                    throw new FormatException("parameter", value, 0, "a value that is not empty");
+                    throw new FormatException("parameter", value, "a value that is not empty");
                 }
             }
         }
@@ -122,7 +122,6 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
                     throw new FormatException(
                             "parameter key",
                             key,
-                            0,
                             "a letter, then letters, digits, '_' or '-', at most 64");
                 }
             }

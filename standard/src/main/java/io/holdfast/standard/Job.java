@@ -15,7 +15,7 @@ public record Job(UUID id, Optional<UUID> parent, List<Pair> pairs) {
     public Job {
         pairs = List.copyOf(pairs);
         if (pairs.isEmpty()) {
-            throw new FormatException("job", id.toString(), 0, "at least one pair of identifiers");
+            throw new FormatException("job", id.toString(), "at least one pair of identifiers");
         }
     }
 

@@ -55,7 +55,6 @@ public sealed interface Json {
                 throw new FormatException(
                         "JSON number",
                         value.toString(),
-                        0,
                         "at most " + MAX_DIGITS + " digits on each side of the point");
             }
             if (value.scale() < 0) {

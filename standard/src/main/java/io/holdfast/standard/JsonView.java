@@ -170,7 +170,7 @@ public record JsonView(Json value, String path) {
     }
 
     private static FormatException formatError(String path, String expected) {
-        return new FormatException(ERROR_SUBJECT, path.isEmpty() ? "(root)" : path, 0, expected);
+        return new FormatException(ERROR_SUBJECT, path.isEmpty() ? "(root)" : path, expected);
     }
 
     private String describeType() {

@@ -89,7 +89,6 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
             throw new FormatException(
                     "link name",
                     resource.name(),
-                    0,
                     NAME + ": a cluster has one link, and its rates apply in both directions");
         }
         Optional<Long> rate =
@@ -132,7 +131,6 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
             throw new FormatException(
                     "rate",
                     text,
-                    0,
                     "at least 100kB per second, with its unit, as in 20MB or 100Mbit");
         }
         return rate;
@@ -159,7 +157,7 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
                 .findFirst()
                 .orElseThrow(() ->
                         new FormatException(
-                                "days", text, 0, "days of the week, as in mon-fri or mon,wed,sat"));
+                                "days", text, "days of the week, as in mon-fri or mon,wed,sat"));
     }
 
     private static String formatDays(Set<DayOfWeek> days) {

@@ -57,29 +57,29 @@ public record Mbr(
         for (List<NodeAddress> nodes : copy.values()) {
             for (NodeAddress node : nodes) {
                 if (!ids.add(node.id())) {
-                    throw new FormatException("MBR", node.id(), 0, "each node id once");
+                    throw new FormatException("MBR", node.id(), "each node id once");
                 }
             }
         }
         if (copy.getOrDefault(Site.LOCAL, List.of()).stream()
                 .allMatch(NodeAddress::isStorageNode)) {
-            throw new FormatException("MBR", name, 0, "at least one node at the local site");
+            throw new FormatException("MBR", name, "at least one node at the local site");
         }
         if (!PROFILES.contains(profile)) {
-            throw new FormatException("MBR profile", profile, 0, "one of " + PROFILES);
+            throw new FormatException("MBR profile", profile, "one of " + PROFILES);
         }
         if (name.isBlank() || name.length() > 200) {
-            throw new FormatException("MBR name", name, 0, "1 to 200 characters, not blank");
+            throw new FormatException("MBR name", name, "1 to 200 characters, not blank");
         }
         if (epoch.site() == Site.WITNESS) {
-            throw new FormatException("MBR epoch", epoch.toString(), 0, "local or dr as owner");
+            throw new FormatException("MBR epoch", epoch.toString(), "local or dr as owner");
         }
         if (revision < 1) {
-            throw new FormatException("MBR revision", Long.toString(revision), 0, "1 or more");
+            throw new FormatException("MBR revision", Long.toString(revision), "1 or more");
         }
         if (leaving.filter(site -> site == Site.LOCAL || !copy.containsKey(site)).isPresent()) {
             throw new FormatException(
-                    "site that leaves", leaving.get().word(), 0, "dr or witness, and listed");
+                    "site that leaves", leaving.get().word(), "dr or witness, and listed");
         }
         sites = Collections.unmodifiableMap(copy);
     }

@@ -283,7 +283,7 @@ public final class MbrFormat {
         Json json = Json.parse(body, MAX_CHARS);
         if (!json.print().equals(body)) {
             throw new FormatException(
-                    ERROR_SUBJECT, text, 0, "canonical JSON: sorted keys and no white space");
+                    ERROR_SUBJECT, text, "canonical JSON: sorted keys and no white space");
         }
         return fromJson(json);
     }

@@ -29,13 +29,13 @@ public record NodeAddress(
     public NodeAddress {
         if (!id.matches("[a-z0-9][a-z0-9-]{0,39}")) {
             throw new FormatException(
-                    "node id", id, 0, "lower-case letters, digits and hyphens, at most 40");
+                    "node id", id, "lower-case letters, digits and hyphens, at most 40");
         }
         Endpoint rest = Endpoint.of(host, restPort);
         Endpoint raft = Endpoint.of(host, raftPort);
         Endpoint site = Endpoint.of(host, sitePort);
         if (rest.equals(raft) || raft.equals(site) || rest.equals(site)) {
-            throw new FormatException("node " + id, host, 0, "three different ports");
+            throw new FormatException("node " + id, host, "three different ports");
         }
         formerHosts = List.copyOf(formerHosts);
         formerHosts.forEach(Endpoint::ofHost);
@@ -43,7 +43,6 @@ public record NodeAddress(
             throw new FormatException(
                     "former hosts of node " + id,
                     String.join(",", formerHosts),
-                    0,
                     "each host once, and not the present one");
         }
         roles = Set.copyOf(roles);
@@ -52,7 +51,6 @@ public record NodeAddress(
                 throw new FormatException(
                         "role of node " + id,
                         role,
-                        0,
                         "backup-server, catalog-server, storage or witness");
             }
         }

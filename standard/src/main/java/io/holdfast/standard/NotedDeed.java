@@ -34,7 +34,7 @@ public record NotedDeed(
         from = Deed.sanitize(from, 50);
         said = Deed.sanitize(said, 150);
         if (serial < 1 || serial > Long.MAX_VALUE / 2 || times < 1) {
-            throw new FormatException("audit entry", serial + ", " + times, 0, "counts from 1 on");
+            throw new FormatException("audit entry", serial + ", " + times, "counts from 1 on");
         }
     }
 

@@ -64,7 +64,6 @@ public enum Overwrite {
                         new FormatException(
                                 "what to overwrite",
                                 word,
-                                0,
                                 Arrays.stream(values())
                                         .map(Overwrite::word)
                                         .collect(Collectors.joining(", "))));

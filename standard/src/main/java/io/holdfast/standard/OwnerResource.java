@@ -39,7 +39,6 @@ public record OwnerResource(
                 throw new FormatException(
                         "person of owner '" + name + "'",
                         person,
-                        0,
                         "the name of a user, and at most " + MOST_PEOPLE + " of them");
             }
         }
@@ -47,7 +46,6 @@ public record OwnerResource(
             throw new FormatException(
                     "test folder of owner '" + name + "'",
                     testFolder.orElseThrow(),
-                    0,
                     "an absolute path of letters, digits and . _ @ + -, as in /srv/restore-tests");
         }
         testProgram.ifPresent(BackupRules::requireProgram);

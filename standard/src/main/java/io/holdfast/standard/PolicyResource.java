@@ -117,7 +117,7 @@ public record PolicyResource(
                     return value;
                 }
             }
-            throw new FormatException("greenAt", word, 0, "local, dr-log or dr-data");
+            throw new FormatException("greenAt", word, "local, dr-log or dr-data");
         }
     }
 
@@ -135,7 +135,6 @@ public record PolicyResource(
             throw new FormatException(
                     "policy '" + name + "', info '" + RETENTION_DR + "'",
                     retentionDr.get().toString(),
-                    0,
                     "at least as long as '%s' at local, or '%s' set to true (--dr-may-expire-first)"
                             .formatted(retention, DR_MAY_EXPIRE_FIRST));
         }
@@ -147,14 +146,12 @@ public record PolicyResource(
             throw new FormatException(
                     what,
                     retention.toString(),
-                    0,
                     "a retention that says when a backup expires, as 'P35D, monthly 12' does");
         }
         if (drFirst) {
             throw new FormatException(
                     what,
                     DR_MAY_EXPIRE_FIRST,
-                    0,
                     "DR to keep backups as long as local does: a lock holds at both sites");
         }
     }
@@ -164,7 +161,6 @@ public record PolicyResource(
             throw new FormatException(
                     "policy '" + name + "', info '" + key + "'",
                     TimeSpan.of(time),
-                    0,
                     TimeSpan.of(min) + " to " + TimeSpan.of(MAX_RECOVERY_OBJECTIVE));
         }
     }
@@ -250,7 +246,7 @@ public record PolicyResource(
             // not accept.
         }
         throw new FormatException(
-                "lock", text, 0, "a duration such as P30D, at most P3660D; or " + UNTIL_EXPIRY);
+                "lock", text, "a duration such as P30D, at most P3660D; or " + UNTIL_EXPIRY);
     }
 
     /** Whether the fields of a policy have the lock {@value #UNTIL_EXPIRY}. */
@@ -327,7 +323,7 @@ public record PolicyResource(
                         : ByteSize.parse(text);
         if (bytes < 1_000_000) {
             throw new FormatException(
-                    QUOTA, text, 0, "at least 1MB; a size with its unit, such as 500GB; or none");
+                    QUOTA, text, "at least 1MB; a size with its unit, such as 500GB; or none");
         }
         return bytes;
     }
@@ -339,7 +335,7 @@ public record PolicyResource(
     private static int parsePercent(String text) {
         String number = ParserSupport.trim(text).replaceFirst(" ?%$", "");
         if (!number.matches("100|[1-9][0-9]?")) {
-            throw new FormatException("percentage", text, 0, "1 to 100");
+            throw new FormatException("percentage", text, "1 to 100");
         }
         return Integer.parseInt(number);
     }

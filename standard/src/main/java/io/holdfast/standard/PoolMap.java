@@ -43,7 +43,7 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
         public Member {
             if (!node.matches("[a-z0-9][a-z0-9-]{0,39}") || endpoint.port().isEmpty()) {
                 throw new FormatException(
-                        "member of a pool", node + "@" + endpoint, 0, "NODE@HOST:PORT");
+                        "member of a pool", node + "@" + endpoint, "NODE@HOST:PORT");
             }
         }
 
@@ -52,7 +52,7 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
             for (String one : text.isEmpty() ? new String[0] : text.split(",", -1)) {
                 int at = one.indexOf('@');
                 if (at < 0) {
-                    throw new FormatException("member of a pool", one, 0, "NODE@HOST:PORT");
+                    throw new FormatException("member of a pool", one, "NODE@HOST:PORT");
                 }
                 members.add(
                         new Member(one.substring(0, at), Endpoint.parse(one.substring(at + 1))));
@@ -78,14 +78,12 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
             throw new FormatException(
                     "pool map",
                     version + " " + Member.print(members),
-                    0,
                     "a version from 1 on, and 1 to " + MAX_MEMBERS + " members, each once");
         }
         if (owners.size() != PARTITIONS || owners.stream().anyMatch(o -> o < 0 || o >= count)) {
             throw new FormatException(
                     "pool map",
                     owners.size() + " owners",
-                    0,
                     "a member for each of " + PARTITIONS + " partitions");
         }
     }
@@ -140,7 +138,7 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
             }
         }
         if (best < 0) {
-            throw new FormatException("absent members", absent.toString(), 0, "not all of them");
+            throw new FormatException("absent members", absent.toString(), "not all of them");
         }
         return best;
     }
@@ -172,7 +170,6 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
             throw new FormatException(
                     "pool map",
                     text.substring(0, Math.min(text.length(), 100)),
-                    0,
                     "VERSION NODE@HOST:PORT,... OWNERS");
         }
         return new PoolMap(

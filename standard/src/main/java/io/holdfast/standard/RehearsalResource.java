@@ -22,7 +22,6 @@ public record RehearsalResource(String name, String verdict, String report, Stri
             throw new FormatException(
                     "rehearsal report",
                     report.length() + text.length() + " characters",
-                    0,
                     "at most " + MAX_CHARS);
         }
     }

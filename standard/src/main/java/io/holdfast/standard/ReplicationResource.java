@@ -18,12 +18,11 @@ public record ReplicationResource(Endpoint local, Endpoint remote) {
             throw new FormatException(
                     "replication row",
                     local + " -> " + remote,
-                    0,
                     "a local port too, when there is a remote port");
         }
         if (local.equals(remote)) {
             throw new FormatException(
-                    "replication row", local + " -> " + remote, 0, "two different endpoints");
+                    "replication row", local + " -> " + remote, "two different endpoints");
         }
     }
 

@@ -30,7 +30,7 @@ public record Resource(
         Map<String, String> optional) {
     public Resource {
         if (name.isBlank() || name.length() > 200) {
-            throw new FormatException("resource name", name, 0, "1 to 200 characters, not blank");
+            throw new FormatException("resource name", name, "1 to 200 characters, not blank");
         }
         info = sorted(info);
         optional = sorted(optional);

@@ -83,7 +83,6 @@ public final class ResourceFields {
                 throw new FormatException(
                         resource.type().word() + " '" + resource.name() + "', info",
                         field,
-                        0,
                         "one of " + String.join(", ", new TreeSet<>(known.get())));
             }
         }

@@ -20,7 +20,6 @@ final class ResourceInfo {
             throw new FormatException(
                     type.word() + " resource",
                     resource.name(),
-                    0,
                     "the type " + type.word() + ", not " + resource.type().word());
         }
         return new ResourceInfo(resource);
@@ -65,7 +64,7 @@ final class ResourceInfo {
     /** Refuses a value that is blank or longer than 1000 characters. */
     static String requireText(String subject, String value) {
         if (value.isBlank() || value.length() > 1000) {
-            throw new FormatException(subject, value, 0, "1 to 1000 characters, not blank");
+            throw new FormatException(subject, value, "1 to 1000 characters, not blank");
         }
         return value;
     }

@@ -146,7 +146,7 @@ public record Retention(
     }
 
     private static FormatException invalid(String text, String expected) {
-        return new FormatException("retention", text, 0, expected);
+        return new FormatException("retention", text, expected);
     }
 
     @Override

@@ -24,7 +24,6 @@ public record RevocationResource(String name, String signed, String who, String 
             throw new FormatException(
                     "revocation",
                     name,
-                    0,
                     "a signed line of at most %s and a reason of 1000 characters"
                             .formatted(RevocationLine.MAX_CHARS));
         }

@@ -89,7 +89,7 @@ public record Rights(List<Held> roles) {
         public static Role ofWord(String word) {
             List<String> words = Arrays.stream(values()).map(Role::word).toList();
             if (!words.contains(word)) {
-                throw new FormatException("role", word, 0, "one of " + String.join(", ", words));
+                throw new FormatException("role", word, "one of " + String.join(", ", words));
             }
             return values()[words.indexOf(word)];
         }
@@ -119,7 +119,7 @@ public record Rights(List<Held> roles) {
             if ((scope == Scope.EVERYTHING) != name.isEmpty()
                     || !name.equals(name.strip())
                     || name.chars().anyMatch(Character::isISOControl)) {
-                throw new FormatException("scope", name, 0, "the name of a domain or a group");
+                throw new FormatException("scope", name, "the name of a domain or a group");
             }
         }
 
@@ -192,7 +192,7 @@ public record Rights(List<Held> roles) {
         if (roles.stream().anyMatch(h -> h.role() == Role.DATA_OWNER)
                 && (roles.size() > 1 || roles.getFirst().scope() != Scope.EVERYTHING)) {
             throw new FormatException(
-                    "list of roles", print(roles), 0, "data-owner alone, and without a scope");
+                    "list of roles", print(roles), "data-owner alone, and without a scope");
         }
     }
 
@@ -200,7 +200,6 @@ public record Rights(List<Held> roles) {
         return new FormatException(
                 "list of roles",
                 text,
-                0,
                 "at most " + MOST_ROLES + " roles, of " + MAX_TEXT_BYTES + " bytes together");
     }
 

@@ -48,7 +48,6 @@ public record ScheduleResource(
             throw new FormatException(
                     "schedule '" + name + "'",
                     level,
-                    0,
                     "a level of backups: rehearsals have no window and no limits");
         }
         if (window.isPresent()) {
@@ -56,7 +55,6 @@ public record ScheduleResource(
                 throw new FormatException(
                         "cron of schedule '" + name + "'",
                         cron.text(),
-                        0,
                         "one start a day: with a window, it only names the days");
             }
             cron = cron.at(window.get().opens());
@@ -122,8 +120,7 @@ public record ScheduleResource(
 
     private static String requireLevel(String text) {
         if (!List.of("full", "incremental", REHEARSAL).contains(text)) {
-            throw new FormatException(
-                    "schedule level", text, 0, "full, incremental or " + REHEARSAL);
+            throw new FormatException("schedule level", text, "full, incremental or " + REHEARSAL);
         }
         return text;
     }

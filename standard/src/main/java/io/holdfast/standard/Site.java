@@ -43,7 +43,7 @@ public enum Site {
             }
         }
         throw new FormatException(
-                "site code", Integer.toString(code), 0, "1 (local), 2 (dr) or 3 (witness)");
+                "site code", Integer.toString(code), "1 (local), 2 (dr) or 3 (witness)");
     }
 
     public static Site ofWord(String word) {
@@ -52,6 +52,6 @@ public enum Site {
                 return site;
             }
         }
-        throw new FormatException("site", word, 0, "local, dr or witness");
+        throw new FormatException("site", word, "local, dr or witness");
     }
 }

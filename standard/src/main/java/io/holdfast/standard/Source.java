@@ -76,14 +76,11 @@ public record Source(String method, String what, List<Param> params) {
         params = List.copyOf(params);
         if (!METHOD.matcher(method).matches()) {
             throw new FormatException(
-                    "method", method, 0, "a name of lower-case letters, digits, '_', '.' and '-'");
+                    "method", method, "a name of lower-case letters, digits, '_', '.' and '-'");
         }
         if (isLocalFiles(method, params)) {
             throw new FormatException(
-                    "source",
-                    method + "://" + what,
-                    0,
-                    "the path alone, for the client's own files");
+                    "source", method + "://" + what, "the path alone, for the client's own files");
         }
     }
 
@@ -109,7 +106,7 @@ public record Source(String method, String what, List<Param> params) {
         Matcher parts = NAMED_SOURCE_PATTERN.matcher(text);
         if (!parts.matches() || text.length() > Identifier.MAX_CHARS) {
             throw new FormatException(
-                    "source", text, 0, "an absolute path, or METHOD://NAME as postgres://orders");
+                    "source", text, "an absolute path, or METHOD://NAME as postgres://orders");
         }
         Identifier.requirePrintable(text);
         return new Source(

@@ -30,14 +30,14 @@ public record TagRule(String tag, boolean pattern, int reference) {
         requireTag(tag);
         if (reference < 0 || reference >= MOST_REFERENCES) {
             throw new FormatException(
-                    "reference", Integer.toString(reference), 0, "0 to " + (MOST_REFERENCES - 1));
+                    "reference", Integer.toString(reference), "0 to " + (MOST_REFERENCES - 1));
         }
     }
 
     public static String requireTag(String tag) {
         if (!TAG.matcher(tag).matches()) {
             throw new FormatException(
-                    "tag", tag, 0, "1 to 200 visible characters in one line, no space at an end");
+                    "tag", tag, "1 to 200 visible characters in one line, no space at an end");
         }
         return tag;
     }

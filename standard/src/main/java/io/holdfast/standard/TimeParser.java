@@ -144,7 +144,7 @@ public final class TimeParser {
                 return LocalTime.of(hour, minute, second, nanos);
             }
         }
-        throw new FormatException("time of day", text, 0, "a time of day such as 9:00 or 22:30");
+        throw new FormatException("time of day", text, "a time of day such as 9:00 or 22:30");
     }
 
     private static Span parseDateTime(Matcher parts, ZonedDateTime now) {
@@ -211,7 +211,6 @@ public final class TimeParser {
         return new FormatException(
                 "time",
                 text,
-                0,
                 "yesterday, 2026-12-19, '2026-12-19 14:30', 2026-12-19T14:30:05+01:00 or '2 hours ago'");
     }
 }

@@ -14,7 +14,7 @@ public final class TimeSpan {
         Duration duration = DurationParser.parse(text);
         if (duration.toNanosPart() != 0 || !isStoredForm(of(duration))) {
             throw new FormatException(
-                    "duration", text, 0, "at most 99999 whole seconds, minutes, hours or days");
+                    "duration", text, "at most 99999 whole seconds, minutes, hours or days");
         }
         return duration;
     }

@@ -34,7 +34,7 @@ public final class TimeZoneParser {
             return ZoneId.of(
                     compact.replaceFirst("([-+])([0-9]:)", "$10$2").toUpperCase(Locale.ROOT));
         } catch (DateTimeException _) {
-            throw new FormatException("time zone", text, 0, "a zone such as UTC or Europe/Berlin");
+            throw new FormatException("time zone", text, "a zone such as UTC or Europe/Berlin");
         }
     }
 
@@ -56,7 +56,6 @@ public final class TimeZoneParser {
             throw new FormatException(
                     "time zone",
                     text,
-                    0,
                     "an offset such as +05:30, because several zones are called " + text);
         }
         return offsets.isEmpty() ? parse(text) : offsets.getFirst();

@@ -101,7 +101,6 @@ record NodeStartupFiles(NodeConfig config) {
             throw new FormatException(
                     "node",
                     config.node(),
-                    0,
                     "one that the MBR lists at site " + config.site().word());
         }
         return new SiteStateMachineConfig(

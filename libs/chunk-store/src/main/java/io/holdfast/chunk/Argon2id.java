@@ -43,7 +43,6 @@ public final class Argon2id {
                 throw new FormatException(
                         "Argon2id cost",
                         memoryKib + " KiB, " + iterations + " iterations, " + lanes + " lanes",
-                        0,
                         "at most 262144 KiB, 16 iterations, 16 lanes");
             }
         }
@@ -61,7 +60,6 @@ public final class Argon2id {
             throw new FormatException(
                     "Argon2id cost",
                     cost.memoryKib() + " KiB",
-                    0,
                     "at most " + maxKib + " KiB with this heap");
         }
         int permits = Math.min(cost.memoryKib(), MEMORY_BUDGET_KIB);

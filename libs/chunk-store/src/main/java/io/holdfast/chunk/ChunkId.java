@@ -25,7 +25,7 @@ public final class ChunkId implements Comparable<ChunkId> {
     /** @throws FormatException unless {@code length} is 32 */
     public static ChunkId of(byte[] bytes, int offset, int length) {
         if (length != BYTES) {
-            throw new FormatException("chunk id", length + " bytes", 0, BYTES + " bytes");
+            throw new FormatException("chunk id", length + " bytes", BYTES + " bytes");
         }
         return new ChunkId(Arrays.copyOfRange(bytes, offset, offset + length));
     }
@@ -33,7 +33,7 @@ public final class ChunkId implements Comparable<ChunkId> {
     /** Reads 64 hexadecimal digits. */
     public static ChunkId parse(String hex) {
         if (hex.length() != 2 * BYTES) {
-            throw new FormatException("chunk id", hex, 0, "64 hexadecimal digits");
+            throw new FormatException("chunk id", hex, "64 hexadecimal digits");
         }
         return new ChunkId(HexFormat.of().parseHex(hex));
     }

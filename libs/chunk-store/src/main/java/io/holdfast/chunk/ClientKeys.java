@@ -278,7 +278,7 @@ public final class ClientKeys {
     }
 
     private static FormatException damaged(byte[] bytes, String expected) {
-        return new FormatException("client keys", bytes.length + " bytes", 0, expected);
+        return new FormatException("client keys", bytes.length + " bytes", expected);
     }
 
     /** Serializes the keys, for a file that only the agent may read. The caller wipes the result. */
@@ -333,7 +333,7 @@ public final class ClientKeys {
         byte[] secret = clientSecrets.get(epoch);
         if (secret == null) {
             throw new FormatException(
-                    "key epoch", Integer.toString(epoch), 0, "one of " + clientSecrets.keySet());
+                    "key epoch", Integer.toString(epoch), "one of " + clientSecrets.keySet());
         }
         return secret.clone();
     }
@@ -369,7 +369,7 @@ public final class ClientKeys {
 
     private static void requireSecretLength(int length) {
         if (length != SECRET_BYTES) {
-            throw new FormatException("secret", length + " bytes", 0, SECRET_BYTES + " bytes");
+            throw new FormatException("secret", length + " bytes", SECRET_BYTES + " bytes");
         }
     }
 

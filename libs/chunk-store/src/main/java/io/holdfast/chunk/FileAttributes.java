@@ -79,7 +79,7 @@ public record FileAttributes(
 
     private static void require(String what, Object value, boolean valid, String expected) {
         if (!valid) {
-            throw new FormatException(what, value.toString(), 0, expected);
+            throw new FormatException(what, value.toString(), expected);
         }
     }
 

@@ -275,7 +275,7 @@ public final class KeySlot {
         if (encoded == null
                 || encoded.length != prefix + POINT_BYTES
                 || !Arrays.equals(encoded, 0, prefix, P256_PREFIX, 0, prefix)) {
-            throw new FormatException("public key", key.getAlgorithm(), 0, "EC P-256");
+            throw new FormatException("public key", key.getAlgorithm(), "EC P-256");
         }
         return Arrays.copyOfRange(encoded, prefix, encoded.length);
     }
@@ -340,7 +340,7 @@ public final class KeySlot {
         requireSubject(subject);
         ByteBuffer in = ByteBuffer.wrap(slot);
         if (slot.length < HEADER_BYTES || in.getInt() != MAGIC) {
-            throw new FormatException("key slot", slot.length + " bytes", 0, "magic HFKS");
+            throw new FormatException("key slot", slot.length + " bytes", "magic HFKS");
         }
         byte version = in.get();
         if (version != VERSION) {

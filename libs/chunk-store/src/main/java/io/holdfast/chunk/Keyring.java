@@ -70,7 +70,6 @@ public record Keyring(
             throw new FormatException(
                     "keyring",
                     passphrases.size() + " passphrases",
-                    0,
                     "a master secret, and 1 to %s passphrases with plain names"
                             .formatted(MAX_PASSPHRASES));
         }

@@ -292,7 +292,7 @@ public record ManifestEntry(
 
     private static void require(byte[] name, boolean valid, String expected) {
         if (!valid) {
-            throw new FormatException("manifest entry", printable(name), 0, expected);
+            throw new FormatException("manifest entry", printable(name), expected);
         }
     }
 

@@ -227,7 +227,7 @@ public final class ManifestWriter {
             int storedBytes = stored.build().getSerializedSize();
             if (storedBytes > MAX_ENTRY_BYTES) {
                 throw new FormatException(
-                        "manifest entry", entry.toString(), 0, "at most 2 MiB of attributes");
+                        "manifest entry", entry.toString(), "at most 2 MiB of attributes");
             }
             long entryBytes = storedBytes + 16L + childCount * (3L + Reference.KEY_BYTES);
             if (part.getEntriesCount() > 0

@@ -172,7 +172,7 @@ public record PieceHeader(
         byte[] body = encodeBody();
         if (body.length > MAX_BODY_BYTES) {
             throw new FormatException(
-                    "piece header", body.length + " bytes", 0, "at most " + MAX_BODY_BYTES);
+                    "piece header", body.length + " bytes", "at most " + MAX_BODY_BYTES);
         }
         int headerBytes = Frame.headerBytes(1);
         byte[] frame = new byte[headerBytes + body.length];
@@ -295,7 +295,7 @@ public record PieceHeader(
 
     private static UUID uuid(ByteString bytes) {
         if (bytes.size() != 16) {
-            throw new FormatException("UUID", bytes.size() + " bytes", 0, "16 bytes");
+            throw new FormatException("UUID", bytes.size() + " bytes", "16 bytes");
         }
         ByteBuffer in = bytes.asReadOnlyByteBuffer();
         return new UUID(in.getLong(), in.getLong());

@@ -102,8 +102,7 @@ public final class RecoveryKey {
                             new PKCS8EncodedKeySpec(
                                     Arrays.copyOfRange(keyPair, 1 + publicBytes, keyPair.length))));
         } catch (GeneralSecurityException | RuntimeException e) {
-            throw new FormatException(
-                    "recovery key", keyPair.length + " bytes", 0, "an EC key pair");
+            throw new FormatException("recovery key", keyPair.length + " bytes", "an EC key pair");
         } finally {
             Arrays.fill(keyPair, (byte) 0);
         }

@@ -34,7 +34,7 @@ public final class Reference {
     public static Reference of(ChunkId id, byte[] key, int offset, int length) {
         if (length != KEY_BYTES) {
             // The bytes themselves never go into a message.
-            throw new FormatException("content key", length + " bytes", 0, KEY_BYTES + " bytes");
+            throw new FormatException("content key", length + " bytes", KEY_BYTES + " bytes");
         }
         return new Reference(id, Arrays.copyOfRange(key, offset, offset + length), 0);
     }

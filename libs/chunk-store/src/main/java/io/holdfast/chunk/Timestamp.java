@@ -15,7 +15,7 @@ public record Timestamp(long seconds, int nanos) implements Comparable<Timestamp
     public Timestamp {
         if (nanos < 0 || nanos >= NANOS_PER_SECOND) {
             throw new FormatException(
-                    "time of a file", seconds + " s " + nanos + " ns", 0, "0 to 999,999,999 ns");
+                    "time of a file", seconds + " s " + nanos + " ns", "0 to 999,999,999 ns");
         }
     }
 

@@ -94,7 +94,6 @@ public final class FileNameIndex implements AutoCloseable {
                 throw new FormatException(
                         "order to find",
                         pieces.size() + " backups",
-                        0,
                         "at most " + JobTickets.MAX_PIECES);
             }
             return new DesiredState(pieces, storages);

@@ -92,7 +92,6 @@ public record ResourceView(
         throw new FormatException(
                 "resource type",
                 word,
-                0,
                 "client, group, device, schedule, policy, catalog, replication or domain-key");
     }
 }

@@ -124,7 +124,7 @@ public final class SignedRequest implements Caller.Signed {
     private static String requiredHeader(Function<String, @Nullable String> header, String name) {
         String value = header.apply(name);
         if (value == null) {
-            throw new FormatException("signed request", "", 0, "the header " + name);
+            throw new FormatException("signed request", "", "the header " + name);
         }
         return value;
     }
@@ -133,7 +133,7 @@ public final class SignedRequest implements Caller.Signed {
         try {
             return Instant.parse(text);
         } catch (DateTimeException e) {
-            throw new FormatException(TIME, text, 0, "a time as in 2026-12-17T19:05:00Z");
+            throw new FormatException(TIME, text, "a time as in 2026-12-17T19:05:00Z");
         }
     }
 
@@ -146,14 +146,14 @@ public final class SignedRequest implements Caller.Signed {
         } catch (IllegalArgumentException e) {
             // Reported below.
         }
-        throw new FormatException(OPERATION, text, 0, "a UUID of version 7 in lower case");
+        throw new FormatException(OPERATION, text, "a UUID of version 7 in lower case");
     }
 
     private static byte[] decodeBase64(String what, String text) {
         try {
             return Base64.getDecoder().decode(text);
         } catch (IllegalArgumentException e) {
-            throw new FormatException(what, text, 0, "base64");
+            throw new FormatException(what, text, "base64");
         }
     }
 
@@ -168,11 +168,11 @@ public final class SignedRequest implements Caller.Signed {
                                         new ByteArrayInputStream(decodeBase64(CERTIFICATES, one))));
             }
         } catch (CertificateException e) {
-            throw new FormatException(CERTIFICATES, text, 0, "X.509 certificates in DER");
+            throw new FormatException(CERTIFICATES, text, "X.509 certificates in DER");
         }
         if (chain.size() > MAX_CERTIFICATES) {
             throw new FormatException(
-                    CERTIFICATES, text, 0, "at most " + MAX_CERTIFICATES + " certificates");
+                    CERTIFICATES, text, "at most " + MAX_CERTIFICATES + " certificates");
         }
         return chain;
     }

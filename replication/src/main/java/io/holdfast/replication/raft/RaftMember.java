@@ -18,7 +18,7 @@ public record RaftMember(
         String nodeId, UUID incarnation, Endpoint raft, boolean voter, int priority) {
     public RaftMember {
         if (nodeId.isBlank() || nodeId.indexOf('#') >= 0) {
-            throw new FormatException("node id", nodeId, 0, "not blank, without '#'");
+            throw new FormatException("node id", nodeId, "not blank, without '#'");
         }
         raft.requirePort();
     }

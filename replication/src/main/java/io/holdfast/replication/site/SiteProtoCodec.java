@@ -53,7 +53,7 @@ final class SiteProtoCodec {
 
     static Epoch requireEpoch(long encoded, String fieldName) {
         return decodeEpoch(encoded)
-                .orElseThrow(() -> new FormatException(fieldName, "0", 0, "an epoch"));
+                .orElseThrow(() -> new FormatException(fieldName, "0", "an epoch"));
     }
 
     static io.holdfast.replication.proto.site.v1.SiteAck toProto(SiteAck ack) {
@@ -322,7 +322,7 @@ final class SiteProtoCodec {
     /** Reads what {@link #writeTail} sent. @throws FormatException when something is missing */
     static LogTail readTail(Iterator<TailPart> parts) {
         if (!parts.hasNext()) {
-            throw new FormatException("log tail", "nothing", 0, "a header");
+            throw new FormatException("log tail", "nothing", "a header");
         }
         TailHeader header = parts.next().getHeader();
         List<ByteString> state = new ArrayList<>();
@@ -339,7 +339,7 @@ final class SiteProtoCodec {
                                         part.getEntry().getData()));
                 case HEADER, PART_NOT_SET ->
                         throw new FormatException(
-                                "log tail", part.getPartCase().name(), 0, "state or entry");
+                                "log tail", part.getPartCase().name(), "state or entry");
             }
         }
         ByteString bytes = ByteString.copyFrom(state);
@@ -347,7 +347,6 @@ final class SiteProtoCodec {
             throw new FormatException(
                     "log tail",
                     bytes.size() + " bytes and " + entries.size() + " entries",
-                    0,
                     header.getStateBytes() + " and " + header.getEntries());
         }
         return new LogTail(

@@ -53,7 +53,7 @@ final class AuditAndReplySection extends ClusterStateSection {
         auditDropped = proto.getAuditDropped();
         if (auditDropped < 0 || auditDropped > Long.MAX_VALUE / 2) {
             throw new FormatException(
-                    "audit records that are kept no more", "" + auditDropped, 0, "a count");
+                    "audit records that are kept no more", "" + auditDropped, "a count");
         }
         long sequence = auditDropped;
         for (var a : proto.getAuditList()) {

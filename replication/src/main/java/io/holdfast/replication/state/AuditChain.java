@@ -206,7 +206,6 @@ public final class AuditChain {
             throw new FormatException(
                     "audit chain",
                     p.getSize() + " entries",
-                    0,
                     "a hash for each full part, and the two newest parts");
         }
         SortedMap<String, AuditSerialRanges> serialsBySource = new TreeMap<>();

@@ -57,7 +57,7 @@ public record ExpiredPiece(
 
     static void requireDataSite(Optional<Site> site) {
         if (site.equals(Optional.of(Site.WITNESS))) {
-            throw new FormatException("site of an expiry", "witness", 0, "local or dr");
+            throw new FormatException("site of an expiry", "witness", "local or dr");
         }
     }
 }

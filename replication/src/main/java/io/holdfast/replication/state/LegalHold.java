@@ -25,7 +25,7 @@ public record LegalHold(
 
     static void requirePieceOrClient(UUID id, Optional<UUID> piece, Optional<UUID> client) {
         if (piece.isPresent() == client.isPresent()) {
-            throw new FormatException("hold", id.toString(), 0, "a piece or a client");
+            throw new FormatException("hold", id.toString(), "a piece or a client");
         }
     }
 

@@ -97,7 +97,7 @@ public final class LogTail {
             expected++;
             if (entry.index() != expected) {
                 throw new FormatException(
-                        "log tail of " + lineage, "entry " + entry.index(), 0, "entry " + expected);
+                        "log tail of " + lineage, "entry " + entry.index(), "entry " + expected);
             }
             term = entry.term();
         }
@@ -105,7 +105,6 @@ public final class LogTail {
             throw new FormatException(
                     "log tail of " + lineage,
                     "last entry " + lastTerm + ":" + lastIndex,
-                    0,
                     term + ":" + expected);
         }
     }

@@ -31,7 +31,7 @@ public final class ReplyCodec {
             var p = Reply.parseFrom(bytes);
             return new WriteReply(StateValueCodec.reply(p), p.getIndex(), p.getTerm());
         } catch (InvalidProtocolBufferException e) {
-            throw new FormatException("reply", String.valueOf(e.getMessage()), 0, "cluster.proto");
+            throw new FormatException("reply", String.valueOf(e.getMessage()), "cluster.proto");
         }
     }
 }

@@ -172,7 +172,7 @@ final class StateCodec {
                     UUID operation = uuid(r.getOperation());
                     if (operations.containsKey(operation)) {
                         throw new FormatException(
-                                "remembered operations", operation.toString(), 0, "each once");
+                                "remembered operations", operation.toString(), "each once");
                     }
                     operations.put(
                             operation,

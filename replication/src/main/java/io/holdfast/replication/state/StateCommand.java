@@ -70,7 +70,7 @@ public sealed interface StateCommand {
             implements StateCommand {
         public JobEnded {
             if (state == JobState.OPEN) {
-                throw new FormatException("job's end", state.name(), 0, "any state but OPEN");
+                throw new FormatException("job's end", state.name(), "any state but OPEN");
             }
         }
 
@@ -207,7 +207,6 @@ public sealed interface StateCommand {
                 throw new FormatException(
                         "list of deeds",
                         deeds.size() + " of node " + node,
-                        0,
                         "at most " + MAX_DEEDS + ", and the node's own");
             }
         }
@@ -310,7 +309,7 @@ public sealed interface StateCommand {
             ExpiredPiece.requireDataSite(onlyAt);
             if (pieces.size() > MAX_EXPIRING_PIECES) {
                 throw new FormatException(
-                        "expiry", pieces.size() + " pieces", 0, "at most " + MAX_EXPIRING_PIECES);
+                        "expiry", pieces.size() + " pieces", "at most " + MAX_EXPIRING_PIECES);
             }
         }
     }
@@ -347,7 +346,7 @@ public sealed interface StateCommand {
             pieces = List.copyOf(pieces);
             if (pieces.size() > MAX_EXPIRING_PIECES) {
                 throw new FormatException(
-                        "endings", pieces.size() + " pieces", 0, "at most " + MAX_EXPIRING_PIECES);
+                        "endings", pieces.size() + " pieces", "at most " + MAX_EXPIRING_PIECES);
             }
         }
     }

@@ -56,7 +56,7 @@ final class StateValueCodec {
 
     static UUID uuid(ByteString bytes) {
         if (bytes.size() != 16) {
-            throw new FormatException("UUID", bytes.size() + " bytes", 0, "16 bytes");
+            throw new FormatException("UUID", bytes.size() + " bytes", "16 bytes");
         }
         return WireCodec.uuid(bytes, "UUID");
     }
@@ -122,7 +122,7 @@ final class StateValueCodec {
         try {
             return Enum.valueOf(type, word);
         } catch (IllegalArgumentException e) {
-            throw new FormatException(what, word, 0, expected);
+            throw new FormatException(what, word, expected);
         }
     }
 
@@ -134,7 +134,7 @@ final class StateValueCodec {
     }
 
     static FormatException damagedError(String what, InvalidProtocolBufferException e) {
-        return new FormatException(what, String.valueOf(e.getMessage()), 0, "cluster.proto");
+        return new FormatException(what, String.valueOf(e.getMessage()), "cluster.proto");
     }
 
     // Epoch changes
@@ -549,7 +549,7 @@ final class StateValueCodec {
                             p.getRefused().getNext(),
                             epoch(p.getRefused().getEpoch()));
             case OUTCOME_NOT_SET ->
-                    throw new FormatException("reply", p.toString(), 0, "done or refused");
+                    throw new FormatException("reply", p.toString(), "done or refused");
         };
     }
 

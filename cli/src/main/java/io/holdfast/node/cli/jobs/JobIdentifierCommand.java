@@ -194,7 +194,7 @@ public final class JobIdentifierCommand {
                 try {
                     if (words.length != 2) {
                         throw new FormatException(
-                                "replication row", row, 0, "LOCAL[:port] REMOTE[:port]");
+                                "replication row", row, "LOCAL[:port] REMOTE[:port]");
                     }
                     parsed.add(
                             new ReplicationResource(

@@ -72,10 +72,10 @@ final class SearchResultMerger {
         int limit = search.limit();
         if (limit < 1 || limit > FileNameSearchPattern.MAX_PATHS) {
             throw new FormatException(
-                    "limit", Integer.toString(limit), 0, "1 to " + FileNameSearchPattern.MAX_PATHS);
+                    "limit", Integer.toString(limit), "1 to " + FileNameSearchPattern.MAX_PATHS);
         }
         if (search.exact() && !search.pattern().startsWith("/")) {
-            throw new FormatException("path", search.pattern(), 0, "an absolute one");
+            throw new FormatException("path", search.pattern(), "an absolute one");
         }
         return FileNameSearchPattern.matcher(search.pattern(), search.exact());
     }

@@ -171,7 +171,7 @@ public final class AgentJoinCommand {
             throws IOException {
         if (!token.role().equals(PeerIdentity.AGENT)) {
             throw new FormatException(
-                    "role of the token", token.role(), 0, "agent; give this one to: holdfast join");
+                    "role of the token", token.role(), "agent; give this one to: holdfast join");
         }
         JoinClient joinClient = new JoinClient(token, agentsDir, notes);
         JoinClient.Response response = joinClient.claim();

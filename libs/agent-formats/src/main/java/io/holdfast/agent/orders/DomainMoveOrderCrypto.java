@@ -104,7 +104,7 @@ public final class DomainMoveOrderCrypto {
             return DomainMoveTerms.parseFrom(move.getTerms());
         } catch (InvalidProtocolBufferException e) {
             throw new FormatException(
-                    "domain move", move.getTerms().size() + " bytes", 0, "its terms");
+                    "domain move", move.getTerms().size() + " bytes", "its terms");
         }
     }
 

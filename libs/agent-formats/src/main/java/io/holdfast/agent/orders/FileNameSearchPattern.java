@@ -34,7 +34,7 @@ public final class FileNameSearchPattern {
     public FileNameSearchPattern(String pattern) {
         if (pattern.isEmpty() || pattern.length() > MAX_CHARS) {
             throw new FormatException(
-                    "pattern", pattern.length() + " characters", 0, "1 to " + MAX_CHARS);
+                    "pattern", pattern.length() + " characters", "1 to " + MAX_CHARS);
         }
         this.hasWildcards = pattern.contains("*") || pattern.contains("?");
         this.matchesFullPath = pattern.contains("/");

@@ -153,7 +153,7 @@ public final class GroupRestoreOrderCrypto {
                         xor(jobKey, mask(agreement.sharedSecret(device), job, client)));
             } catch (GeneralSecurityException e) {
                 throw new FormatException(
-                        "key of client " + client, device.getAlgorithm(), 0, "EC P-256");
+                        "key of client " + client, device.getAlgorithm(), "EC P-256");
             }
         }
     }
@@ -238,7 +238,7 @@ public final class GroupRestoreOrderCrypto {
                     rules);
         } catch (IOException | GeneralSecurityException e) {
             throw new FormatException(
-                    "group order", String.valueOf(e.getMessage()), 0, "a GroupOrder");
+                    "group order", String.valueOf(e.getMessage()), "a GroupOrder");
         }
     }
 

@@ -77,7 +77,7 @@ public record MethodRollout(
 
     /** Returns a client's position in staged rollouts, which is the same for every version of the method. */
     private long rank(String client) {
-        byte[] digest = Sha256.newDigest().digest((name + " " + client).getBytes(UTF_8));
+        byte[] digest = Sha256.of((name + " " + client).getBytes(UTF_8));
         return ByteBuffer.wrap(digest).getLong() >>> (Long.SIZE - RANK_BITS);
     }
 

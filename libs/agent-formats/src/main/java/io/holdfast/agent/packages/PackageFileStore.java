@@ -41,7 +41,7 @@ public final class PackageFileStore {
      */
     public Path file(String sha256) {
         if (!sha256.matches(DIGEST_PATTERN)) {
-            throw new FormatException("digest", LogSanitizer.of(sha256, 70), 0, "64 hex digits");
+            throw new FormatException("digest", LogSanitizer.of(sha256, 70), "64 hex digits");
         }
         return folder.resolve(sha256);
     }
@@ -66,7 +66,6 @@ public final class PackageFileStore {
             throw new FormatException(
                     "part of a package",
                     part.length + " bytes at " + offset + " of " + total,
-                    0,
                     "a part within a package of at most " + (PackageFile.MAX_BYTES >> 20) + " MiB");
         }
         if (has(sha256)) {

@@ -65,7 +65,7 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
      */
     public static SignedAdminStatement of(SignedStatement wire) {
         if (wire.getSerializedSize() > MAX_BYTES) {
-            throw new FormatException("statement", "", 0, "at most " + MAX_BYTES + " bytes");
+            throw new FormatException("statement", "", "at most " + MAX_BYTES + " bytes");
         }
         return new SignedAdminStatement(AdminStatement.parse(wire.getBody().toStringUtf8()), wire);
     }
@@ -80,7 +80,7 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
         try {
             wire = SignedStatement.parseFrom(Base64.getDecoder().decode(base64));
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
-            throw new FormatException("statement", "", 0, "base64 of a SignedStatement");
+            throw new FormatException("statement", "", "base64 of a SignedStatement");
         }
         return of(wire);
     }
@@ -94,7 +94,7 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
         SignedAdminStatement signed = parse(resource.optional().getOrDefault(SIGNED_KEY, ""));
         if (!signed.toResource().equals(resource)) {
             throw new FormatException(
-                    resource.type().word(), resource.name(), 0, "the fields of its statement");
+                    resource.type().word(), resource.name(), "the fields of its statement");
         }
         return signed;
     }

@@ -50,7 +50,7 @@ public final class VendorKeys {
                         .map(block -> parseKey(block.group(1).replaceAll("\\s", "")))
                         .toList();
         if (keys.isEmpty()) {
-            throw new FormatException("vendor's key", "(hidden)", 0, "a block BEGIN PUBLIC KEY");
+            throw new FormatException("vendor's key", "(hidden)", "a block BEGIN PUBLIC KEY");
         }
         return keys;
     }
@@ -64,7 +64,7 @@ public final class VendorKeys {
         try {
             return DerValidator.publicKey(ALGORITHM, Base64.getDecoder().decode(base64));
         } catch (GeneralSecurityException | RuntimeException e) {
-            throw new FormatException("vendor's key", "(hidden)", 0, "a public key of Ed25519");
+            throw new FormatException("vendor's key", "(hidden)", "a public key of Ed25519");
         }
     }
 
@@ -80,7 +80,7 @@ public final class VendorKeys {
             signature.update(bytes);
             return signature.sign();
         } catch (GeneralSecurityException e) {
-            throw new FormatException("vendor's key", "(hidden)", 0, "a private key of Ed25519");
+            throw new FormatException("vendor's key", "(hidden)", "a private key of Ed25519");
         }
     }
 

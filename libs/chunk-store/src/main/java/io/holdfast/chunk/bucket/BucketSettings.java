@@ -40,7 +40,7 @@ public record BucketSettings(
     public BucketSettings {
         endpoint.ifPresent(uri -> parseEndpoint(uri.toString()));
         if (!REGION_PATTERN.matcher(region).matches()) {
-            throw new FormatException("region", region, 0, "a name such as eu-central-1");
+            throw new FormatException("region", region, "a name such as eu-central-1");
         }
         requireInRange("time for the tail", tail.toSeconds(), 1, 86_400, "seconds");
         requireInRange("size of the cache", cacheBytes, 0, 1L << 50, "bytes");
@@ -49,7 +49,7 @@ public record BucketSettings(
 
     private static void requireInRange(String what, long value, long min, long max, String unit) {
         if (value < min || value > max) {
-            throw new FormatException(what, "" + value, 0, min + " to " + max + " " + unit);
+            throw new FormatException(what, "" + value, min + " to " + max + " " + unit);
         }
     }
 
@@ -65,7 +65,6 @@ public record BucketSettings(
         throw new FormatException(
                 "endpoint",
                 text.replaceFirst("(?s)^.*@", "...@"),
-                0,
                 "https://HOST[:PORT] or http://HOST[:PORT], without a bucket or a key in it");
     }
 
@@ -136,6 +135,6 @@ public record BucketSettings(
     }
 
     private static FormatException invalid(String text, String expected) {
-        return new FormatException("setting of a bucket", text, 0, expected);
+        return new FormatException("setting of a bucket", text, expected);
     }
 }

@@ -90,7 +90,7 @@ record BucketPrefixClaim(String owner, long round, int highestSent, String repla
     }
 
     private static String digest(byte[] bytes) {
-        return HexFormat.of().formatHex(Sha256.newDigest().digest(bytes));
+        return Sha256.hex(bytes);
     }
 
     void save(DiskIo disk, Path folder) throws IOException {

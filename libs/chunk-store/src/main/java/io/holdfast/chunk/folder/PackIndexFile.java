@@ -69,7 +69,7 @@ final class PackIndexFile {
             out.put((byte) (entry.damaged ? DAMAGED_FLAG : 0)).putShort((short) 0);
         }
         byte[] checked = Arrays.copyOf(bytes, out.position());
-        out.put(Sha256.newDigest().digest(checked));
+        out.put(Sha256.of(checked));
         return bytes;
     }
 
@@ -83,7 +83,7 @@ final class PackIndexFile {
         if (checkedBytes < HEADER_BYTES || (checkedBytes - HEADER_BYTES) % ENTRY_BYTES != 0) {
             return Optional.empty();
         }
-        byte[] digest = Sha256.newDigest().digest(Arrays.copyOf(bytes, checkedBytes));
+        byte[] digest = Sha256.of(Arrays.copyOf(bytes, checkedBytes));
         ByteBuffer in = ByteBuffer.wrap(bytes);
         if (!Arrays.equals(digest, Arrays.copyOfRange(bytes, checkedBytes, bytes.length))
                 || in.getInt() != MAGIC) {

@@ -152,7 +152,7 @@ final class PackLocationMap {
         }
         out.writeInt(index.length);
         out.write(index);
-        out.write(Sha256.newDigest().digest(bytes.toByteArray()));
+        out.write(Sha256.of(bytes.toByteArray()));
         return bytes.toByteArray();
     }
 
@@ -160,7 +160,7 @@ final class PackLocationMap {
     static Parsed parse(byte[] bytes, int pack) throws IOException {
         byte[] checked = Arrays.copyOf(bytes, Math.max(0, bytes.length - PackFormat.DIGEST_BYTES));
         byte[] digest = Arrays.copyOfRange(bytes, checked.length, bytes.length);
-        if (!Arrays.equals(Sha256.newDigest().digest(checked), digest)) {
+        if (!Arrays.equals(Sha256.of(checked), digest)) {
             throw new IOException("its checksum is wrong");
         }
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(checked));

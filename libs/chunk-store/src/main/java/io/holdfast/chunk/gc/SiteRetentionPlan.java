@@ -71,7 +71,7 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
         public Piece {
             expiredAt = Set.copyOf(expiredAt);
             if (expiredAt.contains(Site.WITNESS)) {
-                throw new FormatException("expired at", "witness", 0, "local or dr");
+                throw new FormatException("expired at", "witness", "local or dr");
             }
         }
 

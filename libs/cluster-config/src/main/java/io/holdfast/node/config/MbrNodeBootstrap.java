@@ -73,7 +73,7 @@ public final class MbrNodeBootstrap {
         }
         try {
             if (Files.size(file) > MAX_MBR_BYTES) {
-                throw new FormatException("MBR", Files.size(file) + " bytes", 0, "a small file");
+                throw new FormatException("MBR", Files.size(file) + " bytes", "a small file");
             }
             return MbrFormat.parseUnverified(TextFiles.decode(InputFiles.read(file)));
         } catch (FormatException e) {

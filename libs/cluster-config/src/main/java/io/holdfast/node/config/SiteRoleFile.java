@@ -38,7 +38,7 @@ public record SiteRoleFile(String role, Epoch epoch, UUID lineage) {
 
     public SiteRoleFile {
         if (!role.matches("[A-Z_]{1,40}")) {
-            throw new FormatException("role", role, 0, "capital letters, for example ACTIVE");
+            throw new FormatException("role", role, "capital letters, for example ACTIVE");
         }
     }
 
@@ -67,7 +67,7 @@ public record SiteRoleFile(String role, Epoch epoch, UUID lineage) {
         }
         Matcher line = JSON_LINE_PATTERN.matcher(text.substring(0, end));
         if (!line.matches()) {
-            throw new FormatException("role file " + file, text, 0, EXPECTED_FORMAT);
+            throw new FormatException("role file " + file, text, EXPECTED_FORMAT);
         }
         return Optional.of(
                 new SiteRoleFile(

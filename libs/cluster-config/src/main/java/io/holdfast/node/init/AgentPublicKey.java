@@ -48,7 +48,6 @@ public record AgentPublicKey(Instant since, PublicKey key) {
             throw new FormatException(
                     fieldName(site) + " of client " + client.name(),
                     text,
-                    0,
                     "a time and a public key; enrol the client again: holdfast client enrol "
                             + client.name());
         }

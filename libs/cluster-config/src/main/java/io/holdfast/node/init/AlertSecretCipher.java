@@ -76,7 +76,6 @@ public final class AlertSecretCipher {
             throw new FormatException(
                     "secret of a webhook",
                     "...",
-                    0,
                     "a line https://HOST/PATH, and perhaps a second one for the header Authorization; or https://USER:PASSWORD@HOST/PATH, with / ? # in the password as %2F %3F %23");
         }
 
@@ -115,7 +114,7 @@ public final class AlertSecretCipher {
                         .getBytes(StandardCharsets.UTF_8);
         if (bytes.length == 0 || bytes.length > KeySlot.MAX_SECRET_BYTES) {
             throw new FormatException(
-                    "secret", "...", 0, "1 to " + KeySlot.MAX_SECRET_BYTES + " bytes");
+                    "secret", "...", "1 to " + KeySlot.MAX_SECRET_BYTES + " bytes");
         }
 
         Map<String, String> fields = new TreeMap<>(alert.optional());

@@ -57,7 +57,7 @@ public record ClusterPlan(
         dr = List.copyOf(dr);
         if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,62}")) {
             throw new FormatException(
-                    "cluster name", name, 0, "letters, digits, '.', '_' and '-', at most 63");
+                    "cluster name", name, "letters, digits, '.', '_' and '-', at most 63");
         }
         boolean oneSite = profile.equals(Mbr.ONE_SITE);
         Integer nodes =
@@ -65,8 +65,7 @@ public record ClusterPlan(
                         ? Integer.valueOf(local.size() == 1 ? 1 : 3)
                         : SITE_SIZE_BY_PROFILE.get(profile);
         if (nodes == null) {
-            throw new FormatException(
-                    "profile", profile, 0, "one-site, p2-small, p2, p3-small or p3");
+            throw new FormatException("profile", profile, "one-site, p2-small, p2, p3-small or p3");
         }
         requireHostCount(profile, "local", local, nodes);
         requireHostCount(profile, "dr", dr, oneSite ? 0 : nodes);
@@ -74,7 +73,6 @@ public record ClusterPlan(
             throw new FormatException(
                     "--witness",
                     witness.orElse(""),
-                    0,
                     hasWitness(profile)
                             ? "a host at a third place, for profile " + profile
                             : "nothing for profile " + profile + "; p3 and p3-small have one");
@@ -83,10 +81,10 @@ public record ClusterPlan(
         for (String host :
                 Stream.of(local.stream(), dr.stream(), witness.stream()).flatMap(h -> h).toList()) {
             if (!Endpoint.ofHost(host).host().equals(host)) {
-                throw new FormatException("host", host, 0, Endpoint.ofHost(host).host());
+                throw new FormatException("host", host, Endpoint.ofHost(host).host());
             }
             if (!seen.add(host)) {
-                throw new FormatException("list of hosts", host, 0, "every host once");
+                throw new FormatException("list of hosts", host, "every host once");
             }
         }
     }
@@ -101,7 +99,6 @@ public record ClusterPlan(
             throw new FormatException(
                     "--" + site,
                     String.join(",", hosts),
-                    0,
                     Counts.of(nodes, "host") + " for profile " + profile);
         }
     }

@@ -50,10 +50,7 @@ public final class DedupDomainMoveFields {
             return Optional.of(DomainMove.parseFrom(Base64.getDecoder().decode(text)));
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
             throw new FormatException(
-                    MOVE_KEY + " of client " + client.name(),
-                    "(hidden)",
-                    0,
-                    "what client set wrote");
+                    MOVE_KEY + " of client " + client.name(), "(hidden)", "what client set wrote");
         }
     }
 

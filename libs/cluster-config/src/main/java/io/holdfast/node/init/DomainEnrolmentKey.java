@@ -62,7 +62,7 @@ public final class DomainEnrolmentKey {
                             DerValidator.publicKey(
                                     "EC", Base64.getDecoder().decode(root.string("recoveryKey")))));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw new FormatException("share of a dedup domain", "(hidden)", 0, "what init wrote");
+            throw new FormatException("share of a dedup domain", "(hidden)", "what init wrote");
         }
     }
 

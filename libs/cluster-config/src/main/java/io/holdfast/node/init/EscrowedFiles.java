@@ -37,8 +37,7 @@ public record EscrowedFiles(Map<String, String> files) {
         for (String path : files.keySet()) {
             if (!MEMBER_CA_PATHS.contains(path)
                     && !path.matches("identity/domain-[\\w-]+\\.json")) {
-                throw new FormatException(
-                        "file for a newcomer", path, 0, "the issuer's, or a share");
+                throw new FormatException("file for a newcomer", path, "the issuer's, or a share");
             }
         }
     }

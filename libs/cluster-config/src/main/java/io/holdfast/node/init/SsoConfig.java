@@ -52,7 +52,7 @@ public record SsoConfig(
         var _ = parseHttpsUrl(issuer);
         if (client.isBlank() || nameClaim.isBlank()) {
             throw new FormatException(
-                    "single sign-on", issuer, 0, "a client's id, and a claim for the name");
+                    "single sign-on", issuer, "a client's id, and a claim for the name");
         }
         if (!authority.isEmpty()) {
             var _ = Pem.certificates(authority);
@@ -70,7 +70,7 @@ public record SsoConfig(
         } catch (URISyntaxException e) {
             // Reported below.
         }
-        throw new FormatException("address of the provider", text, 0, "https://HOST/PATH");
+        throw new FormatException("address of the provider", text, "https://HOST/PATH");
     }
 
     public static SsoConfig of(Map<String, String> info) {
@@ -203,7 +203,6 @@ public record SsoConfig(
             throw new FormatException(
                     "secret of the client",
                     "(hidden)",
-                    0,
                     "1 to " + KeySlot.MAX_SECRET_BYTES + " bytes");
         }
         return Base64.getEncoder()

@@ -99,7 +99,6 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
                 throw new FormatException(
                         "field of account " + name,
                         key,
-                        0,
                         "one of " + new TreeSet<>(FIELDS) + ", of at most 64 KiB");
             }
         });
@@ -109,7 +108,6 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
             throw new FormatException(
                     "account",
                     name,
-                    0,
                     "'" + TOKEN_NAME_PREFIX + "' before the names of tokens, and of no others");
         }
         return new Resource(
@@ -144,7 +142,6 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
                         new FormatException(
                                 "way of account " + name,
                                 field(AUTH_METHOD_FIELD),
-                                0,
                                 Arrays.toString(Way.values())));
     }
 
@@ -155,10 +152,7 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
         }
         if (!field(AUTH_DETAIL_FIELD).matches("\\d{1,11}")) {
             throw new FormatException(
-                    "end of the link of " + name,
-                    field(AUTH_DETAIL_FIELD),
-                    0,
-                    "seconds since 1970");
+                    "end of the link of " + name, field(AUTH_DETAIL_FIELD), "seconds since 1970");
         }
         return Optional.of(Instant.ofEpochSecond(Long.parseLong(field(AUTH_DETAIL_FIELD))));
     }

@@ -187,7 +187,6 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
             throw new FormatException(
                     kind.qualifiedName(entry.name()) + ", 'domainKey'",
                     "",
-                    0,
                     "'%s', which it has; or '%s', to move it there"
                             .formatted(
                                     before.get("domainKey"),

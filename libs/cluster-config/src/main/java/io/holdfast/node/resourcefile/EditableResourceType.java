@@ -498,7 +498,7 @@ public enum EditableResourceType {
         } else if (this == REPLICATION) {
             String remote = info.remove("remote");
             if (remote == null) {
-                throw new FormatException(qualifiedName(name), "", 0, "'remote'; it is missing");
+                throw new FormatException(qualifiedName(name), "", "'remote'; it is missing");
             }
             info.putAll(
                     new ReplicationResource(Endpoint.parse(name), Endpoint.parse(remote))
@@ -536,7 +536,6 @@ public enum EditableResourceType {
                                 new FormatException(
                                         qualifiedName(name) + ", 'critical'",
                                         text,
-                                        0,
                                         "true or false"));
     }
 }

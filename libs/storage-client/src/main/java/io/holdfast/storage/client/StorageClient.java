@@ -385,7 +385,7 @@ public final class StorageClient implements StorageTarget {
     private static FrameKind kind(int code) {
         FrameKind kind = FrameKind.ofCode(code);
         if (kind == null) {
-            throw new FormatException("frame kind", Integer.toString(code), 0, "1, 2 or 3");
+            throw new FormatException("frame kind", Integer.toString(code), "1, 2 or 3");
         }
         return kind;
     }

@@ -106,7 +106,7 @@ public final class EncryptedKeyFile {
         try {
             bytes = Base64.getMimeDecoder().decode(block.group(1));
         } catch (IllegalArgumentException e) {
-            throw new FormatException("keyring", "(hidden)", 0, "base64");
+            throw new FormatException("keyring", "(hidden)", "base64");
         }
         return Optional.of(Keyring.parse(bytes));
     }

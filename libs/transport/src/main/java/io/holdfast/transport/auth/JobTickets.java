@@ -192,7 +192,7 @@ public final class JobTickets {
     private static void requireEqual(String field, Object expected, Object actual) {
         if (!expected.equals(actual)) {
             throw new FormatException(
-                    field + " of the ticket", actual.toString(), 0, expected.toString());
+                    field + " of the ticket", actual.toString(), expected.toString());
         }
     }
 }

@@ -103,10 +103,7 @@ public final class JoinToken {
 
     private static FormatException malformedToken() {
         return new FormatException(
-                "token",
-                "(hidden)",
-                0,
-                "holdfast1.ROLE.SECRET@HOST:PORT; copy the whole line again");
+                "token", "(hidden)", "holdfast1.ROLE.SECRET@HOST:PORT; copy the whole line again");
     }
 
     /** Parses a token from the first line of a stream. */
@@ -188,7 +185,6 @@ public final class JoinToken {
             throw new FormatException(
                     "parcel",
                     "(hidden)",
-                    0,
                     "what the operator has encrypted for this token; the node has sent something else");
         }
     }
@@ -214,8 +210,7 @@ public final class JoinToken {
 
     /** SHA-256 of a text in UTF-8, as {@code sha256sum} prints it. */
     public static String digest(String text) {
-        return HexFormat.of()
-                .formatHex(Sha256.newDigest().digest(text.getBytes(StandardCharsets.UTF_8)));
+        return Sha256.hex(text);
     }
 
     /** Returns the SHA-256 of a file, in hex. */
@@ -229,8 +224,7 @@ public final class JoinToken {
 
     private static byte[] fingerprint(X509Certificate root) {
         return Arrays.copyOf(
-                Sha256.newDigest()
-                        .digest(Pem.text(List.of(root)).getBytes(StandardCharsets.US_ASCII)),
+                Sha256.of(Pem.text(List.of(root)).getBytes(StandardCharsets.US_ASCII)),
                 FIELD_BYTES);
     }
 

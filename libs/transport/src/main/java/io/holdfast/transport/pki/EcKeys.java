@@ -81,6 +81,6 @@ public final class EcKeys {
     }
 
     private static FormatException invalidKey(String what) {
-        return new FormatException(what, "(hidden)", 0, "EC P-256 in base64");
+        return new FormatException(what, "(hidden)", "EC P-256 in base64");
     }
 }

@@ -165,7 +165,6 @@ public final class Pem {
             throw new FormatException(
                     "certificates",
                     text.length() > 100 ? text.substring(0, 100) : text,
-                    0,
                     "PEM of X.509 certificates");
         }
     }

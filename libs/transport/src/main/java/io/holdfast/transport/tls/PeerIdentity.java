@@ -61,10 +61,10 @@ public record PeerIdentity(UUID cluster, String role, String id) {
 
     public PeerIdentity {
         if (!ROLES.contains(role)) {
-            throw new FormatException("role", role, 0, "one of " + ROLES);
+            throw new FormatException("role", role, "one of " + ROLES);
         }
         if (!ID_PATTERN.matcher(id).matches()) {
-            throw new FormatException("peer id", id, 0, "1 to 100 letters, digits or ._@-");
+            throw new FormatException("peer id", id, "1 to 100 letters, digits or ._@-");
         }
     }
 
@@ -72,7 +72,7 @@ public record PeerIdentity(UUID cluster, String role, String id) {
     public static PeerIdentity parse(String uri) {
         Matcher matcher = URI_PATTERN.matcher(uri);
         if (!matcher.matches()) {
-            throw new FormatException("peer URI", uri, 0, "holdfast://CLUSTER-UUID/ROLE/ID");
+            throw new FormatException("peer URI", uri, "holdfast://CLUSTER-UUID/ROLE/ID");
         }
         return new PeerIdentity(
                 UUID.fromString(matcher.group(1)), matcher.group(2), matcher.group(3));

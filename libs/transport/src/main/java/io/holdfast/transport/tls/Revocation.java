@@ -122,7 +122,7 @@ public record Revocation(List<String> subjects, Instant until, String text) {
 
     private static FormatException malformed(String text, String expected) {
         return new FormatException(
-                "revocation", text.length() > 100 ? text.substring(0, 100) : text, 0, expected);
+                "revocation", text.length() > 100 ? text.substring(0, 100) : text, expected);
     }
 
     private static String base64(byte[] bytes) {

@@ -43,7 +43,7 @@ public final class WireCodec {
      */
     public static UUID uuid(ByteString bytes, String field) {
         if (bytes.size() != 16) {
-            throw new FormatException(field, bytes.size() + " bytes", 0, "the 16 bytes of a UUID");
+            throw new FormatException(field, bytes.size() + " bytes", "the 16 bytes of a UUID");
         }
         ByteBuffer buffer = bytes.asReadOnlyByteBuffer();
         return new UUID(buffer.getLong(), buffer.getLong());
@@ -65,10 +65,7 @@ public final class WireCodec {
     public static List<UUID> uuids(ByteString bytes, int max) {
         if (bytes.size() % 16 != 0 || bytes.size() / 16 > max) {
             throw new FormatException(
-                    "list of UUIDs",
-                    bytes.size() + " bytes",
-                    0,
-                    "n * 16 bytes with n at most " + max);
+                    "list of UUIDs", bytes.size() + " bytes", "n * 16 bytes with n at most " + max);
         }
         List<UUID> ids = new ArrayList<>(bytes.size() / 16);
         for (int at = 0; at < bytes.size(); at += 16) {
@@ -109,7 +106,6 @@ public final class WireCodec {
             throw new FormatException(
                     "list of chunk ids",
                     bytes.size() + " bytes",
-                    0,
                     "n * 32 bytes with n at most " + max);
         }
         byte[] array = bytes.toByteArray();

@@ -162,7 +162,7 @@ public record IdTokenClaims(String userName, String key) {
     }
 
     private static FormatException invalidToken(String expected) {
-        return new FormatException("ID token", "(hidden)", 0, expected);
+        return new FormatException("ID token", "(hidden)", expected);
     }
 
     /** Omits the secret key claim. */

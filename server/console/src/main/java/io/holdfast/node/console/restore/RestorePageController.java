@@ -230,7 +230,7 @@ class RestorePageController {
         try {
             return UUID.fromString(request.field(field));
         } catch (IllegalArgumentException e) {
-            throw new FormatException(field, request.field(field), 0, "an id");
+            throw new FormatException(field, request.field(field), "an id");
         }
     }
 
