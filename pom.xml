@@ -88,6 +88,7 @@
     <bucket4j.version>8.21.0</bucket4j.version>
     <qrcodegen.version>1.8.0</qrcodegen.version>
     <jfuse.version>0.7.3</jfuse.version>
+    <autoservice.version>1.1.1</autoservice.version>
     <picocli.version>4.7.7</picocli.version>
     <junit.version>5.14.4</junit.version>
     <assertj.version>3.27.7</assertj.version>

@@ -24,5 +24,21 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>storage-service</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>com.google.auto.service</groupId><artifactId>auto-service-annotations</artifactId><version>${autoservice.version}</version><scope>provided</scope></dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- Lists each package's MethodProvider as a service. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <annotationProcessorPaths combine.children="append">
+            <path><groupId>com.google.auto.service</groupId><artifactId>auto-service</artifactId><version>${autoservice.version}</version></path>
+          </annotationProcessorPaths>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>

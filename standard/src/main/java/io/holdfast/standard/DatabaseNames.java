@@ -13,6 +13,9 @@ public final class DatabaseNames {
     private static final Pattern MARIADB_NAME_PATTERN =
             Pattern.compile("[\\x{20}-\\x{ffff}&&[^\\p{Cc}/\\\\'\"]]{1,64}(?<! )");
 
+    static final String MARIADB_RULE =
+            "NAME, of at most 64 characters, without slashes, quotes, emoji or a space at the end";
+
     private DatabaseNames() {}
 
     /** Whether a MariaDB or MySQL database of this name can be backed up. */
@@ -22,36 +25,15 @@ public final class DatabaseNames {
 
     /** Returns advice for fixing a name that the method rejects; empty if the name is valid or the method has no rules. */
     public static Optional<String> correction(String method, String name) {
-        return SourceKind.of(method).flatMap(kind -> correction(kind, name));
+        return SourceKind.of(method).flatMap(kind -> kind.correction(name));
     }
 
-    private static Optional<String> correction(SourceKind kind, String name) {
-        return switch (kind) {
-            case MARIADB, MYSQL ->
-                    adviceUnless(
-                            isMariaDb(name),
-                            "Write %s://NAME, of at most 64 characters, without slashes, quotes, emoji or a space at the end"
-                                    .formatted(kind.method()));
-            case POSTGRES ->
-                    adviceUnless(
-                            name.matches("\\P{Cntrl}+")
-                                    && name.getBytes(StandardCharsets.UTF_8).length <= 63,
-                            "Write postgres://NAME, of at most 63 bytes");
-            case SQLITE ->
-                    adviceUnless(
-                            name.matches("(?:/[^/\\p{Cntrl}]++)++"),
-                            "Write it with three slashes: sqlite:///var/lib/app/app.db");
-            case DISK ->
-                    adviceUnless(
-                            name.matches("(?:/[^/\\p{Cntrl}]++)++"),
-                            "Write it with three slashes: disk:///dev/vg0/data");
-            case LIBVIRT ->
-                    adviceUnless(
-                            name.matches("[^-/'\\p{Cntrl}][^/'\\p{Cntrl}]{0,199}"),
-                            "Write libvirt://NAME, with a name of this host's 'virsh list --all', without slashes or quotes");
-            case PGWAL -> Optional.of("Write pgbase://NAME, and add --ship-wal");
-            case FILES, SNAP, PGBASE, EXEC, RMAN -> Optional.empty();
-        };
+    static boolean isPostgres(String name) {
+        return name.matches("\\P{Cntrl}+") && name.getBytes(StandardCharsets.UTF_8).length <= 63;
+    }
+
+    static boolean isPath(String name) {
+        return name.matches("(?:/[^/\\p{Cntrl}]++)++");
     }
 
     /** Like {@link #correction(String, String)}, but also detects a {@code ?} in a name that was parsed as a parameter. */

@@ -2,22 +2,38 @@ package io.holdfast.standard;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The built-in methods, with what they hold and where that is restored. A package's method restores its own dumps. */
+/** The built-in methods, with what they hold, the names they accept, and where that is restored. A package's method restores its own dumps. */
 public enum SourceKind {
     FILES(Content.OTHER),
     SNAP(Content.OTHER),
-    POSTGRES(Content.DATABASE),
+    POSTGRES(
+            Content.DATABASE,
+            DatabaseNames::isPostgres,
+            "Write postgres://NAME, of at most 63 bytes"),
     PGBASE(Content.SERVER),
-    PGWAL(Content.SERVER),
-    MARIADB(Content.DATABASE),
-    MYSQL(Content.DATABASE),
-    SQLITE(Content.DATABASE),
+    PGWAL(Content.SERVER, _ -> false, "Write pgbase://NAME, and add --ship-wal"),
+    MARIADB(
+            Content.DATABASE,
+            DatabaseNames::isMariaDb,
+            "Write mariadb://" + DatabaseNames.MARIADB_RULE),
+    MYSQL(
+            Content.DATABASE,
+            DatabaseNames::isMariaDb,
+            "Write mysql://" + DatabaseNames.MARIADB_RULE),
+    SQLITE(
+            Content.DATABASE,
+            DatabaseNames::isPath,
+            "Write it with three slashes: sqlite:///var/lib/app/app.db"),
     EXEC(Content.OTHER),
     RMAN(Content.OTHER),
-    DISK(Content.OTHER),
-    LIBVIRT(Content.GUEST);
+    DISK(Content.OTHER, DatabaseNames::isPath, "Write it with three slashes: disk:///dev/vg0/data"),
+    LIBVIRT(
+            Content.GUEST,
+            name -> name.matches("[^-/'\\p{Cntrl}][^/'\\p{Cntrl}]{0,199}"),
+            "Write libvirt://NAME, with a name of this host's 'virsh list --all', without slashes or quotes");
 
     private enum Content {
         DATABASE,
@@ -28,8 +44,24 @@ public enum SourceKind {
 
     private final Content content;
 
+    @SuppressWarnings("ImmutableEnumChecker") // the predicates have no state
+    private final Predicate<String> isValidName;
+
+    private final String nameAdvice;
+
     SourceKind(Content content) {
+        this(content, _ -> true, "");
+    }
+
+    SourceKind(Content content, Predicate<String> isValidName, String nameAdvice) {
         this.content = content;
+        this.isValidName = isValidName;
+        this.nameAdvice = nameAdvice;
+    }
+
+    /** Returns advice for fixing a source's name; empty if it is valid. */
+    Optional<String> correction(String name) {
+        return isValidName.test(name) ? Optional.empty() : Optional.of(nameAdvice);
     }
 
     /** Returns the kind of a built-in method; empty for a method installed from a package. */
@@ -65,7 +97,7 @@ public enum SourceKind {
             case MARIADB -> Stream.of(MARIADB, MYSQL);
             case MYSQL -> Stream.of(MYSQL, MARIADB);
             case LIBVIRT -> Stream.of(LIBVIRT, DISK);
-            case FILES, SNAP, POSTGRES, PGBASE, SQLITE, EXEC, RMAN, DISK -> Stream.of(this);
+            default -> Stream.of(this);
         };
     }
 }

@@ -1,16 +1,17 @@
 package io.holdfast.agent.database;
 
+import com.google.auto.service.AutoService;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.stream.ExecMethod;
+import io.holdfast.agent.stream.MethodProvider;
 import java.nio.file.Path;
 import java.util.List;
 
 /** The built-in backup methods for databases. */
-public final class DatabaseMethods {
-    private DatabaseMethods() {}
-
-    /** @param home the agent's folder */
-    public static List<Method> methods(Path home, String version) {
+@AutoService(MethodProvider.class)
+public final class DatabaseMethods implements MethodProvider {
+    @Override
+    public List<Method> methods(Path home, String version) {
         return List.of(
                 new PostgresMethod(version, home),
                 new PgBaseBackupMethod(version, home),
