@@ -20,6 +20,6 @@
   @endfor
 </div>
 <details class="block fold"><summary>What needs a shell, and why</summary><dl class="kv space">
-  @for(var command : CommandFormSpec.excluded().entrySet())<dt><code>${command.getKey()}</code></dt><dd>${command.getValue()}</dd>@endfor
+  @for(var command : CommandFormSpec.exclusionReasons().entrySet())<dt><code>${command.getKey()}</code></dt><dd>${command.getValue()}</dd>@endfor
 </dl></details>
 `)

@@ -15,7 +15,7 @@ import org.flywaydb.core.Flyway;
 /** The small application context of one database: a pool, a transaction manager, the repositories. */
 final class CatalogBeanContext {
     private static final String DATA_SOURCE_NAME = "default";
-    private static final String MIGRATIONS = "classpath:io/holdfast/catalog/migration/";
+    private static final String MIGRATIONS_LOCATION = "classpath:io/holdfast/catalog/migration/";
 
     /**
      * A commit is an fsync of the write-ahead log; readers and the writer do not wait for each other.
@@ -45,7 +45,7 @@ final class CatalogBeanContext {
             context.start();
             Flyway.configure()
                     .dataSource(dataSource(context))
-                    .locations(MIGRATIONS + (config.isMariaDb() ? "mariadb" : "sqlite"))
+                    .locations(MIGRATIONS_LOCATION + (config.isMariaDb() ? "mariadb" : "sqlite"))
                     .table("catalog_schema_history")
                     .load()
                     .migrate();

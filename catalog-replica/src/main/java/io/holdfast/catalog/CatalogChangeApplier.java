@@ -85,7 +85,9 @@ final class CatalogChangeApplier {
         if (putRow(row, false)) {
             return appendToOutbox(new CatalogChange.Recorded(row));
         }
-        return tables.outbox().lastSeqOf(row.piece().toString(), CatalogCodec.RECORDED).orElse(0L);
+        return tables.outbox()
+                .lastSeqOf(row.piece().toString(), CatalogCodec.KIND_RECORDED)
+                .orElse(0L);
     }
 
     long rebuild(List<CatalogRow> rows) throws CatalogException {
@@ -102,7 +104,7 @@ final class CatalogChangeApplier {
     long forget(UUID piece, String reason) throws CatalogException {
         String id = piece.toString();
         if (tables.tombstones().existsById(id)) {
-            return tables.outbox().lastSeqOf(id, CatalogCodec.FORGOTTEN).orElse(0L);
+            return tables.outbox().lastSeqOf(id, CatalogCodec.KIND_FORGOTTEN).orElse(0L);
         }
         if (!tables.pieces().existsById(id)) {
             throw new CatalogException.NotFound(databaseId, piece);
@@ -197,7 +199,10 @@ final class CatalogChangeApplier {
             tables.pieces()
                     .save(
                             CatalogCodec.toEntity(
-                                    row, rebuilt ? CatalogCodec.REBUILT : CatalogCodec.RECORDED));
+                                    row,
+                                    rebuilt
+                                            ? CatalogCodec.KIND_REBUILT
+                                            : CatalogCodec.KIND_RECORDED));
             tables.fields().saveAll(CatalogCodec.optionalFields(row));
             return true;
         }
@@ -208,9 +213,9 @@ final class CatalogChangeApplier {
         if (rebuilt) {
             return false;
         }
-        if (existing.rowSource().equals(CatalogCodec.REBUILT)) {
+        if (existing.rowSource().equals(CatalogCodec.KIND_REBUILT)) {
             changedClients.addAll(List.of(existing.clientId(), row.record().client().toString()));
-            tables.pieces().update(CatalogCodec.toEntity(row, CatalogCodec.RECORDED));
+            tables.pieces().update(CatalogCodec.toEntity(row, CatalogCodec.KIND_RECORDED));
             tables.fields().deleteOf(id);
             tables.fields().saveAll(CatalogCodec.optionalFields(row));
             return true;

@@ -20,10 +20,10 @@ import java.util.UUID;
 
 /** Converts between domain values, catalog.proto messages and table rows. Pure. */
 final class CatalogCodec {
-    static final String RECORDED = "recorded";
-    static final String FORGOTTEN = "forgotten";
-    static final String REBUILT = "rebuilt";
-    private static final String ELSEWHERE = "elsewhere";
+    static final String KIND_RECORDED = "recorded";
+    static final String KIND_FORGOTTEN = "forgotten";
+    static final String KIND_REBUILT = "rebuilt";
+    private static final String KIND_ELSEWHERE = "elsewhere";
 
     private CatalogCodec() {}
 
@@ -158,10 +158,10 @@ final class CatalogCodec {
 
     static String kind(CatalogChange change) {
         return switch (change) {
-            case CatalogChange.Recorded r -> RECORDED;
-            case CatalogChange.Rebuilt r -> REBUILT;
-            case CatalogChange.Elsewhere e -> ELSEWHERE; // Never in an outbox.
-            case CatalogChange.Forgotten f -> FORGOTTEN;
+            case CatalogChange.Recorded r -> KIND_RECORDED;
+            case CatalogChange.Rebuilt r -> KIND_REBUILT;
+            case CatalogChange.Elsewhere e -> KIND_ELSEWHERE; // Never in an outbox.
+            case CatalogChange.Forgotten f -> KIND_FORGOTTEN;
         };
     }
 

@@ -59,9 +59,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class CatalogService extends CatalogGrpc.CatalogImplBase {
     private static final Logger LOG = LoggerFactory.getLogger(CatalogService.class);
-    private static final Set<String> NODE_ROLES = Set.of(PeerIdentity.NODE);
+    private static final Set<String> NODE_ROLES = Set.of(PeerIdentity.NODE_ROLE);
     private static final Set<String> READER_ROLES =
-            Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR);
+            Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.OPERATOR_ROLE);
     private static final int DEFAULT_LIMIT = 100;
     private static final int MAX_REPLY_BYTES = 4 << 20;
 

@@ -77,7 +77,7 @@ final class CatalogServiceTest {
                         header -> missing.stream().noneMatch(id -> header.equals(headerOf(id))),
                         (_, _, _) -> {});
         host =
-                GrpcServerHost.builder(material(PeerIdentity.NODE))
+                GrpcServerHost.builder(material(PeerIdentity.NODE_ROLE))
                         .listen(new InetSocketAddress("127.0.0.1", 0))
                         .service(service)
                         .start();
@@ -105,13 +105,13 @@ final class CatalogServiceTest {
                 GrpcTls.channel(
                         Endpoint.of("127.0.0.1", host.port()),
                         material(role),
-                        Set.of(PeerIdentity.NODE));
+                        Set.of(PeerIdentity.NODE_ROLE));
         channels.add(channel);
         return new CatalogClient(channel, WireCodec.contexts(cluster, () -> epoch));
     }
 
     private CatalogClient node(Epoch epoch) throws Exception {
-        return client(PeerIdentity.NODE, CLUSTER, epoch);
+        return client(PeerIdentity.NODE_ROLE, CLUSTER, epoch);
     }
 
     @Test
@@ -210,7 +210,7 @@ final class CatalogServiceTest {
                 ErrorDetail.Code.REFUSED);
         assertRefused(() -> node.readOutbox(0, 5000), ErrorDetail.Code.REFUSED);
         assertRefused(
-                () -> client(PeerIdentity.NODE, new UUID(1, 2), FIRST).status(),
+                () -> client(PeerIdentity.NODE_ROLE, new UUID(1, 2), FIRST).status(),
                 ErrorDetail.Code.UNAUTHORIZED);
     }
 
@@ -237,14 +237,14 @@ final class CatalogServiceTest {
     @Test
     void operatorReadsAndOnlyNodesWrite() throws Exception {
         node(FIRST).record(row(1));
-        CatalogClient operator = client(PeerIdentity.OPERATOR, CLUSTER, FIRST);
+        CatalogClient operator = client(PeerIdentity.OPERATOR_ROLE, CLUSTER, FIRST);
         assertThat(operator.get(piece(1))).isPresent();
         assertThat(operator.listAll(CatalogFilter.all())).hasSize(1);
         assertThat(operator.status().pieces()).isEqualTo(1);
         assertRefused(() -> operator.record(row(2)), ErrorDetail.Code.UNAUTHORIZED);
         assertRefused(() -> operator.readOutbox(0, 1), ErrorDetail.Code.UNAUTHORIZED);
         assertRefused(
-                () -> client(PeerIdentity.AGENT, CLUSTER, FIRST).status(),
+                () -> client(PeerIdentity.AGENT_ROLE, CLUSTER, FIRST).status(),
                 ErrorDetail.Code.UNAUTHORIZED);
     }
 

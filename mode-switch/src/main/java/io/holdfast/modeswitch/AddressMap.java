@@ -100,7 +100,7 @@ public final class AddressMap {
     }
 
     /** The mapped local addresses that another mapping leads to. Only without such chains and cycles is rewriting idempotent. */
-    public List<Endpoint> chained() {
+    public List<Endpoint> chainedAddresses() {
         return Stream.concat(
                         rows.stream().map(ReplicationResource::local),
                         clients.stream()

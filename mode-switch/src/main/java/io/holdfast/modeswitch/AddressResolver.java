@@ -112,7 +112,7 @@ public final class AddressResolver {
             return logical;
         }
         if (target.isEmpty()) {
-            throw unmapped(logical, client.map(AddressMap.ClientAddress::name));
+            throw unmappedResult(logical, client.map(AddressMap.ClientAddress::name));
         }
         return recordRewrite("head", logical.toString(), target.get());
     }
@@ -173,7 +173,7 @@ public final class AddressResolver {
         }
         target = target.or(() -> targetByHost(logical)).or(() -> targetByClient(logical));
         if (target.isEmpty()) {
-            throw unmapped(logical, Optional.empty());
+            throw unmappedResult(logical, Optional.empty());
         }
         return recordRewrite(place, text, target.get()).toString();
     }
@@ -235,7 +235,7 @@ public final class AddressResolver {
         return "replication " + row.local() + " -> " + row.remote();
     }
 
-    private Unmapped unmapped(Endpoint address, Optional<String> client) {
+    private Unmapped unmappedResult(Endpoint address, Optional<String> client) {
         String who = client.map(name -> "client '" + name + "' (" + address + ")").orElse("");
         return new Unmapped(
                 address.toString(),

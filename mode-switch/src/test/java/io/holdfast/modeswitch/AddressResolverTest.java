@@ -154,8 +154,8 @@ class AddressResolverTest {
                 new AddressMap(
                         List.of(row("10.0.0.1", "10.0.0.2"), row("10.0.0.2", "10.0.0.1")),
                         List.of());
-        assertThat(cycle.chained()).hasSize(2);
-        assertThat(SEED.chained()).isEmpty();
+        assertThat(cycle.chainedAddresses()).hasSize(2);
+        assertThat(SEED.chainedAddresses()).isEmpty();
     }
 
     /** Random tables that the check accepts, random identifiers over a small pool of addresses. */
@@ -165,7 +165,7 @@ class AddressResolverTest {
         for (long seed = 1; seed <= 4000; seed++) {
             RandomGenerator random = new SplittableRandom(seed);
             AddressMap table = table(random);
-            if (!table.chained().isEmpty()) {
+            if (!table.chainedAddresses().isEmpty()) {
                 continue;
             }
             for (int i = 0; i < 10; i++) {

@@ -35,7 +35,7 @@ public final class PortalServer implements PortalRunner {
     @Override
     public void run(PortalConfig config) throws IOException, InterruptedException {
         TlsMaterial tls = TlsMaterial.load(config.identity());
-        if (!tls.identity().role().equals(PeerIdentity.PORTAL)) {
+        if (!tls.identity().role().equals(PeerIdentity.PORTAL_ROLE)) {
             throw new IOException(
                     "%s has the keys of %s. A portal must have none but its own"
                             .formatted(config.identity(), tls.identity().subject()));

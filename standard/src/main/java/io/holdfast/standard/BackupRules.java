@@ -40,28 +40,28 @@ public record BackupRules(
             Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]{0,99}");
     private static final Duration MAX_RUN_LIMIT = Duration.ofDays(1);
 
-    private static final String EXCLUDE = "exclude";
+    private static final String EXCLUDE_KEY = "exclude";
     private static final String ONE_FILE_SYSTEM = "oneFileSystem";
     private static final String EXCLUDE_CACHES = "excludeCaches";
     private static final String EXCLUDE_LARGER = "excludeLarger";
-    private static final String SNAPSHOT = "snapshot";
+    private static final String SNAPSHOT_KEY = "snapshot";
     private static final String RUN_BEFORE = "runBefore";
     private static final String RUN_AFTER = "runAfter";
     private static final String RUN_LIMIT_KEY = "runLimit";
-    private static final String BANDWIDTH = "bandwidth";
+    private static final String BANDWIDTH_KEY = "bandwidth";
 
     /** The resource fields that hold the rules. */
     static final List<String> FIELDS =
             List.of(
-                    EXCLUDE,
+                    EXCLUDE_KEY,
                     ONE_FILE_SYSTEM,
                     EXCLUDE_CACHES,
                     EXCLUDE_LARGER,
-                    SNAPSHOT,
+                    SNAPSHOT_KEY,
                     RUN_BEFORE,
                     RUN_AFTER,
                     RUN_LIMIT_KEY,
-                    BANDWIDTH,
+                    BANDWIDTH_KEY,
                     PolicyResource.QUOTA);
 
     /** The defaults: no exclusions, snapshot, hooks or limits. */
@@ -114,19 +114,19 @@ public record BackupRules(
 
     static BackupRules of(ResourceInfo info) {
         return new BackupRules(
-                info.optional(EXCLUDE).map(text -> text.lines().toList()).orElse(List.of()),
+                info.optional(EXCLUDE_KEY).map(text -> text.lines().toList()).orElse(List.of()),
                 parseFlag(info, ONE_FILE_SYSTEM),
                 parseFlag(info, EXCLUDE_CACHES),
                 info.optional(EXCLUDE_LARGER)
                         .map(text -> info.parse(EXCLUDE_LARGER, text, ByteSize::parse)),
-                parseFlag(info, SNAPSHOT),
+                parseFlag(info, SNAPSHOT_KEY),
                 info.optional(RUN_BEFORE),
                 info.optional(RUN_AFTER),
                 info.optional(RUN_LIMIT_KEY)
                         .map(text -> info.parse(RUN_LIMIT_KEY, text, TimeSpan::parse))
                         .orElse(RUN_LIMIT),
-                info.optional(BANDWIDTH)
-                        .map(text -> info.parse(BANDWIDTH, text, ByteSize::parseRate)),
+                info.optional(BANDWIDTH_KEY)
+                        .map(text -> info.parse(BANDWIDTH_KEY, text, ByteSize::parseRate)),
                 PolicyResource.parseQuota(info));
     }
 
@@ -136,7 +136,7 @@ public record BackupRules(
 
     void write(Map<String, String> info) {
         if (!exclude.isEmpty()) {
-            info.put(EXCLUDE, String.join("\n", exclude));
+            info.put(EXCLUDE_KEY, String.join("\n", exclude));
         }
         if (oneFileSystem) {
             info.put(ONE_FILE_SYSTEM, "true");
@@ -146,14 +146,14 @@ public record BackupRules(
         }
         excludeLarger.ifPresent(bytes -> info.put(EXCLUDE_LARGER, ByteSize.of(bytes)));
         if (snapshot) {
-            info.put(SNAPSHOT, "true");
+            info.put(SNAPSHOT_KEY, "true");
         }
         runBefore.ifPresent(name -> info.put(RUN_BEFORE, name));
         runAfter.ifPresent(name -> info.put(RUN_AFTER, name));
         if (!runLimit.equals(RUN_LIMIT)) {
             info.put(RUN_LIMIT_KEY, TimeSpan.of(runLimit));
         }
-        bandwidth.ifPresent(bytes -> info.put(BANDWIDTH, ByteSize.of(bytes)));
+        bandwidth.ifPresent(bytes -> info.put(BANDWIDTH_KEY, ByteSize.of(bytes)));
         quota.ifPresent(bytes -> info.put(PolicyResource.QUOTA, PolicyResource.formatQuota(bytes)));
     }
 }

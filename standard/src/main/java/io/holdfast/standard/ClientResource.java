@@ -56,7 +56,7 @@ public record ClientResource(
     public static final String SETTINGS = "settings://TAG";
 
     private static final String RETIRED_KEY = "retired";
-    private static final String CRITICAL = "critical";
+    private static final String CRITICAL_KEY = "critical";
     private static final String NON_CRITICAL = "non-critical";
 
     public static final int MOST_SOURCES = 100;
@@ -327,14 +327,14 @@ public record ClientResource(
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.CLIENT);
         boolean critical =
                 switch (resource.category()) {
-                    case CRITICAL -> true;
+                    case CRITICAL_KEY -> true;
                     case NON_CRITICAL -> false;
                     default ->
                             throw info.invalidField(
                                     "category",
                                     resource.category(),
                                     0,
-                                    CRITICAL + " or " + NON_CRITICAL);
+                                    CRITICAL_KEY + " or " + NON_CRITICAL);
                 };
         return new ClientResource(
                 resource.name(),
@@ -386,7 +386,7 @@ public record ClientResource(
         return new Resource(
                 id,
                 domain,
-                critical ? CRITICAL : NON_CRITICAL,
+                critical ? CRITICAL_KEY : NON_CRITICAL,
                 name,
                 Resource.Type.CLIENT,
                 info,

@@ -12,7 +12,7 @@ public final class FormatException extends IllegalArgumentException {
     public FormatException(String subject, String text, int position, String expected) {
         super(
                 "Not a valid %s: '%s' at position %s; expected %s"
-                        .formatted(subject, abbreviated(text), position, expected));
+                        .formatted(subject, abbreviate(text), position, expected));
         this.text = text;
         this.position = position;
         this.expected = expected;
@@ -42,7 +42,7 @@ public final class FormatException extends IllegalArgumentException {
         this.expected = expected;
     }
 
-    private static String abbreviated(String text) {
+    private static String abbreviate(String text) {
         return text.length() <= 200 ? text : text.substring(0, 200) + "…";
     }
 

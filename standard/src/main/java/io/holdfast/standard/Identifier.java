@@ -55,7 +55,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
     public static final int MAX_CHARS = 8192;
 
     private static final String ERROR_SUBJECT = "identifier";
-    private static final String SETTINGS = "SETTINGS";
+    private static final String SETTINGS_METHOD = "SETTINGS";
     private static final Pattern METHOD = Pattern.compile("[A-Z][A-Z0-9_.-]{0,63}");
     private static final Pattern KEY = Pattern.compile("[A-Za-z][A-Za-z0-9_-]{0,63}");
     private static final String PARAM_RESERVED = ",?%";
@@ -199,10 +199,10 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
 
     /** The colon before the location in the settings form, or -1. */
     private static int findSettingsColon(String text, int from, int to) {
-        if (!text.startsWith(SETTINGS, from)) {
+        if (!text.startsWith(SETTINGS_METHOD, from)) {
             return -1;
         }
-        int after = from + SETTINGS.length();
+        int after = from + SETTINGS_METHOD.length();
         if (after >= to || (text.charAt(after) != ':' && text.charAt(after) != ',')) {
             return -1;
         }

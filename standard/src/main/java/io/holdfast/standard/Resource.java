@@ -32,11 +32,11 @@ public record Resource(
         if (name.isBlank() || name.length() > 200) {
             throw new FormatException("resource name", name, "1 to 200 characters, not blank");
         }
-        info = sorted(info);
-        optional = sorted(optional);
+        info = sortedCopy(info);
+        optional = sortedCopy(optional);
     }
 
-    private static Map<String, String> sorted(Map<String, String> map) {
+    private static Map<String, String> sortedCopy(Map<String, String> map) {
         return map.isEmpty()
                 ? Collections.emptySortedMap()
                 : Collections.unmodifiableSortedMap(new TreeMap<>(map));

@@ -54,7 +54,7 @@ public record Source(String method, String what, List<Param> params) {
             Pattern.compile("/(" + METHOD_REGEX + "):/([^/]+)");
     private static final Pattern METHOD_FOLDER_PATTERN =
             Pattern.compile("/" + METHOD_REGEX + ":(/|$)");
-    private static final String SETTINGS = "SETTINGS";
+    private static final String SETTINGS_METHOD = "SETTINGS";
 
     /** Positional parameters of the files method, which must not be mistaken for a method name. */
     private static final Set<String> FILE_FLAGS =
@@ -132,7 +132,7 @@ public record Source(String method, String what, List<Param> params) {
                 && !FILE_FLAGS.contains(first)
                 && !namesOtherSystem(params.getFirst())) {
             List<String> words = Arrays.asList(first.strip().split(" +", -1));
-            method = first.equals(SETTINGS) ? "settings" : words.getFirst();
+            method = first.equals(SETTINGS_METHOD) ? "settings" : words.getFirst();
             params.removeFirst();
             params.addAll(0, words.stream().skip(1).map(Identifier::positional).toList());
         }
@@ -205,7 +205,7 @@ public record Source(String method, String what, List<Param> params) {
 
     /** The method as it appears in an identifier. */
     public String word() {
-        return method.equals("settings") ? SETTINGS : method;
+        return method.equals("settings") ? SETTINGS_METHOD : method;
     }
 
     /** Whether the source is a file tree on another system's disk. It must be the only source of its backup. */

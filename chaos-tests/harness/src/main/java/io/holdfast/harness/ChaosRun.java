@@ -128,7 +128,7 @@ final class ChaosRun {
         List<String> poolFaults =
                 spec.faults().stream()
                         .filter(choice -> choice.fault().needsPool())
-                        .flatMap(choice -> choice.expanded().stream())
+                        .flatMap(choice -> choice.expandPerTarget().stream())
                         .map(Object::toString)
                         .toList();
         if (!poolFaults.isEmpty()) {

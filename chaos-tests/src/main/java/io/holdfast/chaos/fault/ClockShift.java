@@ -14,7 +14,7 @@ import java.util.Map;
  * that timeouts stay what they are.
  */
 public final class ClockShift {
-    private static final String LIBRARY = "faketime/libfaketimeMT.so.1";
+    private static final String FAKETIME_LIBRARY = "faketime/libfaketimeMT.so.1";
 
     private final Path library;
     private final Path offsetFile;
@@ -32,7 +32,7 @@ public final class ClockShift {
      */
     public static ClockShift create(Path offsetFile) throws IOException, FaultUnavailable {
         for (String folder : new String[] {"x86_64-linux-gnu", "aarch64-linux-gnu", "."}) {
-            Path library = Path.of("/usr/lib", folder, LIBRARY).normalize();
+            Path library = Path.of("/usr/lib", folder, FAKETIME_LIBRARY).normalize();
             if (Files.isReadable(library)) {
                 ClockShift clock = new ClockShift(library, offsetFile);
                 clock.setOffset(Duration.ZERO);

@@ -153,7 +153,7 @@ final class NetfilterQueue implements AutoCloseable {
         while (true) {
             try {
                 ByteBuffer messages = receive();
-                for (int at = 0; at < messages.limit(); at += padded(messages.getInt(at))) {
+                for (int at = 0; at < messages.limit(); at += paddedLength(messages.getInt(at))) {
                     if (messages.getShort(at + 4) == NFQNL_MSG_PACKET) {
                         onPacket.accept(readPacketId(messages, at));
                     }
@@ -169,13 +169,13 @@ final class NetfilterQueue implements AutoCloseable {
         }
     }
 
-    private static int padded(int length) {
+    private static int paddedLength(int length) {
         return (length + 3) & ~3;
     }
 
     private static int readPacketId(ByteBuffer messages, int at) throws IOException {
         int end = at + messages.getInt(at);
-        for (int a = at + HEADER_BYTES; a < end; a += padded(messages.getShort(a) & 0xffff)) {
+        for (int a = at + HEADER_BYTES; a < end; a += paddedLength(messages.getShort(a) & 0xffff)) {
             if (messages.getShort(a + 2) == NFQA_PACKET_HDR) {
                 return Integer.reverseBytes(messages.getInt(a + 4));
             }

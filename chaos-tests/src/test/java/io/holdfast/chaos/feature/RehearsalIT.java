@@ -422,7 +422,8 @@ class RehearsalIT {
             for (String host : List.of(cluster.local(44), cluster.dr(4))) {
                 SiteRpcClient site =
                         new SiteRpcClient(
-                                sandbox.channel(Endpoint.of(host, 9872), Set.of(PeerIdentity.NODE)),
+                                sandbox.channel(
+                                        Endpoint.of(host, 9872), Set.of(PeerIdentity.NODE_ROLE)),
                                 Duration.ofSeconds(10));
                 assertThat(refusal(catchThrowable(() -> site.describe(Optional.of(FAR_AHEAD)))))
                         .isEqualTo(ErrorDetail.Code.REHEARSAL);
@@ -459,7 +460,7 @@ class RehearsalIT {
         for (String agent : List.of(cluster.local(22), cluster.dr(22))) {
             MediaAgentGrpc.MediaAgentBlockingStub stub =
                     MediaAgentGrpc.newBlockingStub(
-                            as.channel(Endpoint.of(agent, 3456), Set.of(PeerIdentity.AGENT)));
+                            as.channel(Endpoint.of(agent, 3456), Set.of(PeerIdentity.AGENT_ROLE)));
             DescribeRequest describe = DescribeRequest.newBuilder().setContext(context).build();
             assertThat(refusal(catchThrowable(() -> stub.describe(describe))))
                     .as("agent %s", agent)
@@ -469,7 +470,8 @@ class RehearsalIT {
                 List.of(Endpoint.of(cluster.local(44), 6543), Endpoint.of(cluster.dr(4), 3456))) {
             StorageClient storage =
                     new StorageClient(
-                            as.channel(at, Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE)),
+                            as.channel(
+                                    at, Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE)),
                             () -> context,
                             StorageClient.Options.DEFAULT);
             assertThat(refusal(catchThrowable(storage::status)))

@@ -342,7 +342,7 @@ final class SimStore {
                 from.set(number);
             }
         }
-        from.or(fossils.pinned());
+        from.or(fossils.pinnedFrames());
         try {
             ReachableFrames.mark(from, this::children, walkReached);
         } catch (IOException e) {
@@ -431,7 +431,7 @@ final class SimStore {
 
     private void persist() {
         savedFossils = fossils.fossils();
-        savedDeleted = fossils.deleted();
+        savedDeleted = fossils.deletedFrames();
         savedGc = durablePart();
     }
 

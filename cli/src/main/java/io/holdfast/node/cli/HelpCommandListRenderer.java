@@ -8,7 +8,7 @@ import picocli.CommandLine.Help.TextTable;
 
 /** Renders the command list of {@code holdfast --help}: by topic, the common commands first. */
 final class HelpCommandListRenderer {
-    private static final String GROUPS =
+    private static final String COMMAND_GROUPS =
             """
             Common commands: init status client backup backups jobs find ls restore failover
             Backups: versions diff cat extract mount downloads import history report verify \
@@ -29,7 +29,7 @@ final class HelpCommandListRenderer {
         help.subcommands().values().forEach(sub -> left.put(sub.commandSpec().name(), sub));
         StringBuilder text = new StringBuilder();
         for (String group :
-                (GROUPS + "Other: " + String.join(" ", left.keySet())).split("\n", -1)) {
+                (COMMAND_GROUPS + "Other: " + String.join(" ", left.keySet())).split("\n", -1)) {
             String[] parts = group.split(": ", 2);
             TextTable table =
                     TextTable.forColumns(

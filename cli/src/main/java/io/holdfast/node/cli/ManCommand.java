@@ -107,7 +107,7 @@ final class ManCommand implements Callable<Integer> {
         String words = name.replace('-', ' ');
         String[] description = spec.usageMessage().description();
         StringBuilder page = new StringBuilder();
-        page.append(".TH \"").append(escaped(name.toUpperCase(java.util.Locale.ROOT)));
+        page.append(".TH \"").append(escapeRoff(name.toUpperCase(java.util.Locale.ROOT)));
         page.append("\" 1 \"\" \"Holdfast\"\n.SH NAME\n");
         appendLine(
                 page,
@@ -149,19 +149,19 @@ final class ManCommand implements Callable<Integer> {
 
     private static void appendItem(StringBuilder page, String term, String... description) {
         page.append(".TP\n.B ");
-        page.append(escaped(term)).append('\n');
+        page.append(escapeRoff(term)).append('\n');
         appendLine(page, String.join(" ", description));
     }
 
     /** Escapes a leading dot or quote, which roff would read as a request. */
     private static void appendLine(StringBuilder page, String text) {
-        String escaped = escaped(text);
+        String escaped = escapeRoff(text);
         page.append(escaped.startsWith(".") || escaped.startsWith("'") ? "\\&" : "")
                 .append(escaped.isEmpty() ? "\\&" : escaped)
                 .append('\n');
     }
 
-    private static String escaped(String text) {
+    private static String escapeRoff(String text) {
         return text.replace("\\", "\\e").replace("-", "\\-").replace("%n", "");
     }
 }

@@ -37,7 +37,7 @@ interface AccessRule {
     }
 
     /** Requires the permission for any client. The handler checks and makes the call. */
-    static <A> AccessRule handled(
+    static <A> AccessRule withHandler(
             Permission permission, BiFunction<ClientScope, A, Object> handler) {
         return anyScope(
                 permission,
@@ -45,14 +45,15 @@ interface AccessRule {
                         withArgument(call, (A argument) -> handler.apply(scope, argument)));
     }
 
-    /** Like {@link #handled}, but a caller with the permission for the whole cluster bypasses the handler. */
-    static <A> AccessRule scoped(
+    /** Like {@link #withHandler}, but a caller with the permission for the whole cluster bypasses the handler. */
+    static <A> AccessRule withHandlerIfLimited(
             Permission permission, BiFunction<ClientScope, A, Object> handler) {
-        return ifLimited(permission, handled(permission, handler));
+        return ifLimited(permission, withHandler(permission, handler));
     }
 
-    /** Like {@link #scoped}, for a call without an argument. */
-    static AccessRule filtered(Permission permission, Function<ClientScope, Object> handler) {
+    /** Like {@link #withHandlerIfLimited}, for a call without an argument. */
+    static AccessRule withFilterIfLimited(
+            Permission permission, Function<ClientScope, Object> handler) {
         return ifLimited(permission, (scope, _) -> handler.apply(scope));
     }
 

@@ -124,7 +124,7 @@ public final class ApprovalGate implements ApprovalApi {
         return store.atLeader(remote, () -> withLock(local));
     }
 
-    private static ApiException refused(String reason, String hint) {
+    private static ApiException refusal(String reason, String hint) {
         return ApiException.refused("Refused: " + reason, hint);
     }
 
@@ -147,7 +147,7 @@ public final class ApprovalGate implements ApprovalApi {
                 return call.on(node);
             }
             if (types.contains(Resource.Type.INVITATION)) {
-                throw refused(
+                throw refusal(
                         "an invitation cannot be combined with changes that need approval",
                         "Request them separately");
             }
@@ -183,7 +183,7 @@ public final class ApprovalGate implements ApprovalApi {
             }
         }
         if (waiting.size() >= MAX_PENDING || own.size() >= MAX_PENDING_PER_USER) {
-            throw refused(
+            throw refusal(
                     waiting.size() + " requests wait already, " + own.size() + " of them yours",
                     "Have some approved or rejected. " + LIST_HINT);
         }
@@ -201,7 +201,7 @@ public final class ApprovalGate implements ApprovalApi {
                         "");
         if (request.toCommand().resource().info().values().stream().mapToInt(String::length).sum()
                 > MAX_REQUEST_CHARS) {
-            throw refused(
+            throw refusal(
                     "this needs a second person, but is too large to review",
                     "Split it into smaller requests");
         }
@@ -224,7 +224,7 @@ public final class ApprovalGate implements ApprovalApi {
                 () -> {
                     requirePerson();
                     if (quorum().isEnabled() == request.on()) {
-                        throw refused(
+                        throw refusal(
                                 "two-person approval is already " + (request.on() ? "on" : "off"),
                                 LIST_HINT);
                     }
@@ -255,10 +255,10 @@ public final class ApprovalGate implements ApprovalApi {
                     requirePerson();
                     Approver requester = Approver.of(caller());
                     if (!quorum().isEnabled()) {
-                        throw refused("two-person approval is off", "First: holdfast approval on");
+                        throw refusal("two-person approval is off", "First: holdfast approval on");
                     }
                     if (quorum().approvers().contains(requester)) {
-                        throw refused(requester.name() + " is already an approver", LIST_HINT);
+                        throw refusal(requester.name() + " is already an approver", LIST_HINT);
                     }
                     boolean known =
                             quorum().approvers().stream().anyMatch(requester::mayBeSamePerson);
@@ -314,7 +314,7 @@ public final class ApprovalGate implements ApprovalApi {
                                 ApiException.notFound(
                                         "There is no request " + id + " for you", LIST_HINT));
         if (!quorum.isPending(request)) {
-            throw refused(
+            throw refusal(
                     "request " + id + " has ended. " + quorum.view(request, caller()).outcome(),
                     LIST_HINT);
         }
@@ -395,14 +395,14 @@ public final class ApprovalGate implements ApprovalApi {
         if (ApprovalReason.of(call, store.state(), node)
                 .filter(now -> !now.isCoveredBy(request.danger()))
                 .isPresent()) {
-            throw refused(
+            throw refusal(
                     "the configuration has changed, and request %s would no longer do what it says"
                             .formatted(request.id()),
                     "Reject it, and submit a new request");
         }
         Caller requester =
                 new Caller(
-                        PeerIdentity.OPERATOR,
+                        PeerIdentity.OPERATOR_ROLE,
                         request.requester().name(),
                         nodeId,
                         request::id,
@@ -422,7 +422,7 @@ public final class ApprovalGate implements ApprovalApi {
             return new Apis.Call(
                     method, ApiJson.read(request.argument(), method.getGenericParameterTypes()[0]));
         } catch (JsonProcessingException e) {
-            throw refused(
+            throw refusal(
                     "this version cannot read request " + request.id(),
                     "Reject it, and submit a new request");
         }

@@ -57,7 +57,7 @@ record Approver(String name, String key, Instant since) {
 
     boolean isRevoked(RevocationLookup revocations) {
         return revocations
-                .revokedUntil(PeerIdentity.OPERATOR + "/" + name)
+                .revokedUntil(PeerIdentity.OPERATOR_ROLE + "/" + name)
                 .filter(until -> !since.isAfter(until))
                 .isPresent();
     }

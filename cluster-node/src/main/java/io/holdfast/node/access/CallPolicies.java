@@ -4,11 +4,11 @@ import static io.holdfast.node.access.AccessRule.ADMIN;
 import static io.holdfast.node.access.AccessRule.ANY_USER;
 import static io.holdfast.node.access.AccessRule.anyScope;
 import static io.holdfast.node.access.AccessRule.clusterWide;
-import static io.holdfast.node.access.AccessRule.filtered;
 import static io.holdfast.node.access.AccessRule.forBackup;
 import static io.holdfast.node.access.AccessRule.forClient;
-import static io.holdfast.node.access.AccessRule.handled;
-import static io.holdfast.node.access.AccessRule.scoped;
+import static io.holdfast.node.access.AccessRule.withFilterIfLimited;
+import static io.holdfast.node.access.AccessRule.withHandler;
+import static io.holdfast.node.access.AccessRule.withHandlerIfLimited;
 import static io.holdfast.node.access.CallPolicy.Routing.BY_SERVICE;
 import static io.holdfast.node.access.CallPolicy.Routing.LEADER;
 import static io.holdfast.node.access.CallPolicy.Routing.LOCAL;
@@ -65,7 +65,7 @@ public final class CallPolicies {
     private static List<CallPolicy> table() {
         return List.of(
                 // Status
-                unaudited("status", LOCAL, filtered(VIEW, ScopedViews::status)),
+                unaudited("status", LOCAL, withFilterIfLimited(VIEW, ScopedViews::status)),
                 unaudited("health", LOCAL, ANY_USER),
                 unaudited("metrics", LOCAL, clusterWide(VIEW)),
                 unaudited("standing", LOCAL, ANY_USER),
@@ -76,23 +76,24 @@ public final class CallPolicies {
                 // Totals cannot be filtered afterwards, so these services count only the caller's
                 // clients.
                 unaudited("history", LOCAL, anyScope(VIEW)),
-                unaudited("searchJobs", LOCAL, handled(VIEW, ScopedViews::searchJobs)),
+                unaudited("searchJobs", LOCAL, withHandler(VIEW, ScopedViews::searchJobs)),
 
                 // Configuration
-                unaudited("resources", PREFER_LEADER, handled(VIEW, ScopedCalls::resources)),
-                unaudited("clients", PREFER_LEADER, filtered(VIEW, ScopedCalls::clients)),
-                unaudited("forecast", LEADER, handled(VIEW, ScopedCalls::forecast)),
+                unaudited("resources", PREFER_LEADER, withHandler(VIEW, ScopedCalls::resources)),
+                unaudited(
+                        "clients", PREFER_LEADER, withFilterIfLimited(VIEW, ScopedCalls::clients)),
+                unaudited("forecast", LEADER, withHandler(VIEW, ScopedCalls::forecast)),
                 audited("putResource", LEADER, ScopedCalls::writeResources),
                 audited("deleteResource", LEADER, ScopedCalls::writeResources),
                 audited("change", LEADER, ScopedCalls::writeResources).as("change resources"),
 
                 // Jobs. An import is audited at its start.
-                audited("startBackup", LEADER, handled(BACK_UP, ScopedCalls::startBackup)),
-                audited("startRestore", LEADER, handled(RESTORE, ScopedCalls::startRestore)),
-                audited("cancelJob", LEADER, handled(VIEW, ScopedCalls::cancelJob)),
-                unaudited("jobs", PREFER_LEADER, handled(VIEW, ScopedViews::jobs)),
-                unaudited("job", BY_SERVICE, handled(VIEW, ScopedCalls::job)),
-                unaudited("jobCourse", PREFER_LEADER, handled(VIEW, ScopedViews::jobCourse)),
+                audited("startBackup", LEADER, withHandler(BACK_UP, ScopedCalls::startBackup)),
+                audited("startRestore", LEADER, withHandler(RESTORE, ScopedCalls::startRestore)),
+                audited("cancelJob", LEADER, withHandler(VIEW, ScopedCalls::cancelJob)),
+                unaudited("jobs", PREFER_LEADER, withHandler(VIEW, ScopedViews::jobs)),
+                unaudited("job", BY_SERVICE, withHandler(VIEW, ScopedCalls::job)),
+                unaudited("jobCourse", PREFER_LEADER, withHandler(VIEW, ScopedViews::jobCourse)),
                 unaudited("resolve", LOCAL, clusterWide(VIEW)),
                 audited("startImport", LEADER, ADMIN),
                 unaudited("reportImport", LEADER, ADMIN),
@@ -105,16 +106,22 @@ public final class CallPolicies {
                 unaudited("groupRestore", LOCAL, clusterWide(VIEW)),
 
                 // Backups
-                unaudited("pieces", PREFER_LEADER, scoped(VIEW, ScopedViews::pieces)),
-                unaudited("listPieces", PREFER_LEADER, scoped(VIEW, ScopedViews::listPieces)),
+                unaudited("pieces", PREFER_LEADER, withHandlerIfLimited(VIEW, ScopedViews::pieces)),
+                unaudited(
+                        "listPieces",
+                        PREFER_LEADER,
+                        withHandlerIfLimited(VIEW, ScopedViews::listPieces)),
                 unaudited("piece", PREFER_LEADER, forBackup(VIEW)),
-                audited("ls", PREFER_LEADER, scoped(RESTORE, ScopedCalls::ls))
+                audited("ls", PREFER_LEADER, withHandlerIfLimited(RESTORE, ScopedCalls::ls))
                         .as("list files")
                         .when(Audit.IF_FORBIDDEN),
-                audited("changes", PREFER_LEADER, scoped(RESTORE, ScopedCalls::changes))
+                audited(
+                                "changes",
+                                PREFER_LEADER,
+                                withHandlerIfLimited(RESTORE, ScopedCalls::changes))
                         .as("compare backups")
                         .when(Audit.IF_FORBIDDEN),
-                unaudited("find", LEADER, scoped(RESTORE, ScopedCalls::find)),
+                unaudited("find", LEADER, withHandlerIfLimited(RESTORE, ScopedCalls::find)),
                 unaudited("downloadable", BY_SERVICE, forBackup(RESTORE)),
                 audited("startDownload", LEADER, forBackup(RESTORE, DownloadRequest::piece))
                         .as("download"),
@@ -129,16 +136,20 @@ public final class CallPolicies {
                         .when(Audit.IF_FORBIDDEN),
 
                 // Retention
-                unaudited("retention", LEADER, filtered(VIEW, ScopedViews::retention)),
-                unaudited("endings", PREFER_LEADER, filtered(VIEW, ScopedCalls::endings)),
-                unaudited("holds", PREFER_LEADER, filtered(VIEW, ScopedCalls::holds)),
-                audited("hold", LEADER, scoped(HOLD, ScopedCalls::hold)).as("add hold"),
-                audited("release", LEADER, scoped(HOLD, ScopedCalls::release)).as("release hold"),
-                audited("takeBack", LEADER, scoped(HOLD, ScopedCalls::takeBack)),
+                unaudited("retention", LEADER, withFilterIfLimited(VIEW, ScopedViews::retention)),
+                unaudited(
+                        "endings", PREFER_LEADER, withFilterIfLimited(VIEW, ScopedCalls::endings)),
+                unaudited("holds", PREFER_LEADER, withFilterIfLimited(VIEW, ScopedCalls::holds)),
+                audited("hold", LEADER, withHandlerIfLimited(HOLD, ScopedCalls::hold))
+                        .as("add hold"),
+                audited("release", LEADER, withHandlerIfLimited(HOLD, ScopedCalls::release))
+                        .as("release hold"),
+                audited("takeBack", LEADER, withHandlerIfLimited(HOLD, ScopedCalls::takeBack)),
                 audited("mark", LEADER, forBackup(HOLD, Marking::piece)).as("mark backup"),
                 audited("confirm", LEADER, forClient(RESTORE, Confirmation::client))
                         .as("confirm machine"),
-                audited("expire", LEADER, scoped(EXPIRE, ScopedCalls::expire)).as("expire pieces"),
+                audited("expire", LEADER, withHandlerIfLimited(EXPIRE, ScopedCalls::expire))
+                        .as("expire pieces"),
                 audited("confirmClock", LEADER, clusterWide(EXPIRE)),
 
                 // Storage
@@ -166,7 +177,7 @@ public final class CallPolicies {
                         PREFER_LEADER,
                         anyScope(VIEW, ScopedCalls::reconcileReport)),
                 audited("reconcileApply", LEADER, anyScope(MOVE, ScopedCalls::writeResources)),
-                audited("reconcileSign", LEADER, handled(MOVE, ScopedCalls::reconcileSign)),
+                audited("reconcileSign", LEADER, withHandler(MOVE, ScopedCalls::reconcileSign)),
 
                 // Methods. An uploaded package takes effect only when a statement names it.
                 unaudited("methods", LOCAL, clusterWide(VIEW)),
@@ -176,7 +187,10 @@ public final class CallPolicies {
 
                 // Certificates and accounts
                 unaudited("certificates", BY_SERVICE, clusterWide(VIEW)),
-                audited("certifyAgent", LEADER, scoped(CLIENTS, ScopedCalls::certifyAgent)),
+                audited(
+                        "certifyAgent",
+                        LEADER,
+                        withHandlerIfLimited(CLIENTS, ScopedCalls::certifyAgent)),
                 audited("renewCertificates", BY_SERVICE, ADMIN).when(Audit.AT_FIRST_NODE),
                 audited("revoke", LEADER, clusterWide(REVOKE)).as("revoke certificates"),
                 unaudited("accounts", PREFER_LEADER, clusterWide(AUDIT)),

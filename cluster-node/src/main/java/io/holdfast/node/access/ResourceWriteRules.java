@@ -36,7 +36,7 @@ import java.util.stream.Stream;
  * privileges of the user or the user's machines. Pure.
  */
 final class ResourceWriteRules {
-    private static final String AGENT_PREFIX = PeerIdentity.AGENT + "/";
+    private static final String AGENT_PREFIX = PeerIdentity.AGENT_ROLE + "/";
 
     private final ClientScope clientScope;
     private final ClientScope adminScope;

@@ -40,7 +40,7 @@ final class ScopedViews {
     static final String SLOT_PREFIX = "slot.";
 
     private static final String CLIENT_PREFIX = "client ";
-    private static final String AGENT_PREFIX = PeerIdentity.AGENT + "/";
+    private static final String AGENT_PREFIX = PeerIdentity.AGENT_ROLE + "/";
 
     /** Makes a field null in {@link #with}. */
     private static final Object NULL_VALUE = new Object();

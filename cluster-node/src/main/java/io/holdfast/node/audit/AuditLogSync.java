@@ -156,7 +156,7 @@ public final class AuditLogSync implements AutoCloseable {
                             : 0;
             for (long part = first; part <= chain.newestPart(); part++) {
                 if (part >= chain.newestPart() - 1) {
-                    write(part, chain.lines(part), state);
+                    archivePart(part, chain.lines(part), state);
                 } else if (!archive.endsWith(part, chain.partHash(part))) {
                     repairSoon(part);
                 }
@@ -167,7 +167,7 @@ public final class AuditLogSync implements AutoCloseable {
         return chain;
     }
 
-    private synchronized void write(long part, List<String> verified, ClusterState state)
+    private synchronized void archivePart(long part, List<String> verified, ClusterState state)
             throws IOException {
         carryOverPending = true;
         if (archive.write(part, verified, state)) {
@@ -252,7 +252,7 @@ public final class AuditLogSync implements AutoCloseable {
         if (part > state.auditChain().newestPart()) {
             partsToRepair.remove(part);
         } else if (state.auditChain().findMismatch(part, lines).isEmpty()) {
-            write(part, lines, state);
+            archivePart(part, lines, state);
         }
         return !partsToRepair.containsKey(part);
     }

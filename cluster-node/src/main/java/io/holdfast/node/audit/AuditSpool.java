@@ -87,7 +87,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
 
     @Override
     public void note(Deed event, Origin origin) {
-        add(timestamped(event, origin), event);
+        add(withTimestamp(event, origin), event);
         awaitWritten();
     }
 
@@ -96,7 +96,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
         Draft draft =
                 new Draft(
                         DRAFT_PREFIX + draftCount++,
-                        timestamped(
+                        withTimestamp(
                                 event.ended(
                                         Deed.Result.UNKNOWN,
                                         "node " + nodeId + " ended before it had answered"),
@@ -116,7 +116,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
         file.awaitWritten(WRITE_TIMEOUT);
     }
 
-    private NotedDeed timestamped(Deed event, Origin origin) {
+    private NotedDeed withTimestamp(Deed event, Origin origin) {
         return new NotedDeed(
                 nodeId,
                 DRAFT_PREFIX,
@@ -189,7 +189,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
         Draft old = aggregates.get(sum);
         Draft next =
                 old == null
-                        ? new Draft(DRAFT_PREFIX + draftCount++, timestamped(event, sum.origin()))
+                        ? new Draft(DRAFT_PREFIX + draftCount++, withTimestamp(event, sum.origin()))
                         : new Draft(
                                 old.key(),
                                 new NotedDeed(

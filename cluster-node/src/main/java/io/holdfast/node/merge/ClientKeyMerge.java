@@ -32,7 +32,7 @@ final class ClientKeyMerge {
     }
 
     /** Returns {@code ours} with the keys of both sites. */
-    static Resource merged(ClusterState state, ReturnedResources returned, Resource ours) {
+    static Resource mergeKeys(ClusterState state, ReturnedResources returned, Resource ours) {
         Resource theirs = returned.get(ours.id()).orElseThrow();
         Optional<Resource> base = returned.base(ours.id());
         // A secret that none of this site's keys can decrypt would make every enrolment fail.

@@ -26,7 +26,7 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
         if (ours == null) {
             return;
         }
-        Resource merged = ClientKeyMerge.merged(plan.state(), returned, ours);
+        Resource merged = ClientKeyMerge.mergeKeys(plan.state(), returned, ours);
         if (merged.equals(ours)) {
             return;
         }
@@ -44,7 +44,7 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
     }
 
     /** Adds a client that this site lacks: unchanged if possible, otherwise as a retired client that serves only restores. */
-    void add(Resource theirs) {
+    void addClient(Resource theirs) {
         addReferences(theirs);
         ClusterState state = plan.state();
         ClientResource client = ClientResource.of(theirs);
@@ -94,7 +94,7 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
                                 .formatted(theirs.name(), theirs.id().toString().substring(28))
                         : theirs.name();
         plan.add(
-                plan.putCommand(retired(added, name)),
+                plan.putCommand(asRetiredClient(added, name)),
                 "Added client %s as the retired client %s. Restore its backups to another client, with the passphrase."
                         .formatted(theirs.name(), name));
     }
@@ -122,7 +122,7 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
     }
 
     /** Returns a retired copy of the client. Its addresses are dropped, since retired clients still count in the address map. */
-    private static Resource retired(Resource client, String name) {
+    private static Resource asRetiredClient(Resource client, String name) {
         Map<String, String> info = new TreeMap<>(client.info());
         info.put("retired", "true");
         info.put("address", placeholderAddress(client));

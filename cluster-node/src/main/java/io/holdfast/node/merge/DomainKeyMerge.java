@@ -75,10 +75,10 @@ record DomainKeyMerge(
                         added.stream(),
                         clients.stream().flatMap(client -> returned.keysOf(client).stream()))
                 .distinct()
-                .forEach(this::add);
+                .forEach(this::addKey);
     }
 
-    private void add(Resource key) {
+    private void addKey(Resource key) {
         if (counterpart(plan.state(), key).isPresent() || !canUnlock(plan.state(), returned, key)) {
             return;
         }

@@ -48,7 +48,7 @@ final class HoldMerge {
                     && (isForkUnknown
                             || times.contains(hold.timeMicros())
                             || wasUndeleted.test(hold.id()))) {
-                add(plan, hold, describe(hold, theirs));
+                addHold(plan, hold, describe(hold, theirs));
             }
         }
         for (PendingExpiry ending : ours.pendingExpiries()) {
@@ -75,7 +75,7 @@ final class HoldMerge {
         }
     }
 
-    private static void add(MergePlan plan, LegalHold hold, String described) {
+    private static void addHold(MergePlan plan, LegalHold hold, String described) {
         CommandReply reply =
                 plan.add(
                         new StateCommand.HoldAdd(

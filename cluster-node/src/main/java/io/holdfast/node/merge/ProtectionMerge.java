@@ -56,7 +56,7 @@ final class ProtectionMerge {
         changed.forEach(clients::mergeKeys);
         backedUp.stream()
                 .filter(client -> ours.resource(client.id()).isEmpty())
-                .forEach(clients::add);
+                .forEach(clients::addClient);
         return plan.commands();
     }
 

@@ -65,7 +65,8 @@ public final class ReconcileReport {
                 state.jobs().stream()
                         .filter(JobRecord::recovered)
                         .flatMap(j ->
-                                j.row().stream().map(row -> merged(j, row, isProtected.test(j))))
+                                j.row().stream()
+                                        .map(row -> mergedBackupView(j, row, isProtected.test(j))))
                         .toList(),
                 Stream.concat(aborted.stream(), unseen.stream()).toList(),
                 state.divergenceReports().stream()
@@ -99,7 +100,7 @@ public final class ReconcileReport {
                         .toList());
     }
 
-    private static ReconcileView.Merged merged(
+    private static ReconcileView.Merged mergedBackupView(
             JobRecord job, CatalogRecord row, boolean isProtected) {
         return new ReconcileView.Merged(
                 row.piece(),

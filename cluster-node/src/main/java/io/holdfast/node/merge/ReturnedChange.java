@@ -88,12 +88,12 @@ public final class ReturnedChange {
                     }
                     return Optional.of(
                             ours.filter(own -> !ClientMerge.isOnlyForRestores(own))
-                                    .map(own -> merged(theirs, own))
-                                    .orElseGet(() -> added(theirs)));
+                                    .map(own -> mergeResource(theirs, own))
+                                    .orElseGet(() -> resourceToAdd(theirs)));
                 });
     }
 
-    private Resource added(Resource theirs) {
+    private Resource resourceToAdd(Resource theirs) {
         if (theirs.type() != Resource.Type.CLIENT) {
             return theirs;
         }
@@ -112,10 +112,12 @@ public final class ReturnedChange {
                 .orElse(client);
     }
 
-    private Resource merged(Resource theirs, Resource own) {
+    private Resource mergeResource(Resource theirs, Resource own) {
         Resource merged = FieldMerge.of(item.base(), theirs, own);
         if (theirs.type() == Resource.Type.CLIENT) {
-            merged = ClientKeyMerge.withKeysOf(merged, ClientKeyMerge.merged(state, returned, own));
+            merged =
+                    ClientKeyMerge.withKeysOf(
+                            merged, ClientKeyMerge.mergeKeys(state, returned, own));
             merged =
                     DedupDomainMoveFields.withPending(merged, DedupDomainMoveFields.isPending(own));
             Set<String> former = new LinkedHashSet<>(ClientMerge.names(own));
@@ -153,7 +155,7 @@ public final class ReturnedChange {
      */
     public Optional<StateCommand> toCommand(long oursVersion) {
         if (needsPassphrase()) {
-            throw refused(
+            throw refusal(
                     "this site's passphrases do not open its key",
                     "Add it with: " + ADD_KEYS_COMMAND);
         }
@@ -166,7 +168,7 @@ public final class ReturnedChange {
                     result.filter(_ -> !result.equals(item.theirs()))
                             .map(ResourceFields::canonical);
         } catch (FormatException e) {
-            throw refused(
+            throw refusal(
                     "the two sites' changes do not fit together: " + e.getMessage(),
                     "Make the change by hand");
         }
@@ -176,7 +178,7 @@ public final class ReturnedChange {
                         : new StateCommand.DeleteResource(item.id(), oursVersion));
     }
 
-    private ApiException refused(String reason, String hint) {
+    private ApiException refusal(String reason, String hint) {
         Resource named = item.lastKnown().orElseThrow();
         return ApiException.refused(
                 "Refused %s '%s': %s".formatted(named.type().word(), named.name(), reason), hint);

@@ -129,7 +129,7 @@ final class CatalogRebuild {
             if (found.isPresent()
                     && accepts(found.get(), visitor)
                     && belongs.test(found.get().row().record())) {
-                add(catalog, found.get().row());
+                addRow(catalog, found.get().row());
             }
         }
         for (CatalogRow row : rows.rowsWithoutFrames()) {
@@ -138,10 +138,10 @@ final class CatalogRebuild {
                 report.addProblem(
                         describe(row) + " is in the cluster state, and not in this store.");
             } else if (belongs.test(row.record())) {
-                add(catalog, row);
+                addRow(catalog, row);
             }
         }
-        write(catalog, batch);
+        writeRows(catalog, batch);
         if (!unverifiedClients.isEmpty()) {
             String clients = String.join(", ", unverifiedClients);
             report.addResult(
@@ -278,16 +278,16 @@ final class CatalogRebuild {
         }
     }
 
-    private void add(CatalogDatabase catalog, CatalogRow row) throws IOException {
+    private void addRow(CatalogDatabase catalog, CatalogRow row) throws IOException {
         batch.add(row);
         if (batch.size() == BATCH_SIZE) {
-            write(catalog, batch);
+            writeRows(catalog, batch);
             batch.clear();
         }
     }
 
     /** Writes a batch. A rejected row does not block the others. */
-    private void write(CatalogDatabase catalog, List<CatalogRow> rows) throws IOException {
+    private void writeRows(CatalogDatabase catalog, List<CatalogRow> rows) throws IOException {
         try {
             addedRows +=
                     catalog.rebuildFrom(
@@ -298,7 +298,7 @@ final class CatalogRebuild {
                 return;
             }
             for (CatalogRow row : rows) {
-                write(catalog, List.of(row));
+                writeRows(catalog, List.of(row));
             }
         } catch (CatalogException e) {
             throw new IOException(

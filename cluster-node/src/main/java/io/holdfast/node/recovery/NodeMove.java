@@ -110,9 +110,9 @@ final class NodeMove {
         ClusterState moved = keys.mbr().has(Site.DR) ? rejoin(role, guard) : takeOver(guard);
 
         Mbr mbr = moved.mbr().orElseThrow();
-        reissueCertificate(PeerIdentity.NODE, Optional.of(config.identity()));
-        reissueCertificate(PeerIdentity.STORAGE, config.storageIdentity());
-        reissueCertificate(PeerIdentity.REHEARSAL, config.rehearsalIdentity());
+        reissueCertificate(PeerIdentity.NODE_ROLE, Optional.of(config.identity()));
+        reissueCertificate(PeerIdentity.STORAGE_ROLE, config.storageIdentity());
+        reissueCertificate(PeerIdentity.REHEARSAL_ROLE, config.rehearsalIdentity());
         String sealed =
                 MbrFormat.keys(TextFiles.decode(Files.readAllBytes(config.mbr())))
                         .map(MbrFormat::keysLine)

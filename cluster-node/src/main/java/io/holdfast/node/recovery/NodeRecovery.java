@@ -211,7 +211,7 @@ final class NodeRecovery {
         for (NodeAddress at :
                 new HashSet<>(List.of(node, request.host().map(node::movedTo).orElse(node)))) {
             if (SurvivingNodeClient.isListening(at)) {
-                throw RecoveryPlan.refused(
+                throw RecoveryPlan.refusal(
                         nodeId,
                         "something listens at " + at.site(),
                         "Stop it. To try a recovery beside production: holdfast verify-mbr --help");
@@ -220,15 +220,15 @@ final class NodeRecovery {
         if (store.isEmpty()) {
             return;
         }
-        if (!node.roles().contains(NodeConfig.STORAGE)) {
-            throw RecoveryPlan.refused(
+        if (!node.roles().contains(NodeConfig.STORAGE_ROLE)) {
+            throw RecoveryPlan.refusal(
                     nodeId,
                     "it has no storage",
                     "Bring the store to a node that has, and omit --store here.");
         }
         Path own = RecoveryStagingFolder.storePath(request.folder(), nodeId);
         if (ClusterFolderLayout.isOccupied(own) && !Files.isSameFile(own, store.get())) {
-            throw RecoveryPlan.refused(
+            throw RecoveryPlan.refusal(
                     nodeId,
                     own + " is not empty, and --store names another folder",
                     "Move it away, or omit --store.");
@@ -261,7 +261,7 @@ final class NodeRecovery {
                         .flatMap(NodeDescription::epoch)
                         .filter(epoch -> epoch.compareTo(mbr.epoch()) < 0);
         if (running.isPresent()) {
-            throw RecoveryPlan.refused(
+            throw RecoveryPlan.refusal(
                     nodeId,
                     "the cluster had come to epoch %s, and the nodes that run know only %s"
                             .formatted(mbr.epoch(), running.get()),
@@ -278,7 +278,7 @@ final class NodeRecovery {
                         hostChange.isPresent()
                                 || node.host().equals(mbr.node(nodeId).orElseThrow().host()))
                 .isEmpty()) {
-            throw RecoveryPlan.refused(
+            throw RecoveryPlan.refusal(
                     nodeId,
                     "the cluster state to recover from lists "
                             + MbrNodeBootstrap.describeNodes(other.others("")),
@@ -371,7 +371,7 @@ final class NodeRecovery {
                         state.unprotectedPieces().stream()
                                 .filter(job -> job.epoch().site() == site)
                                 .count();
-        if (unsure > 0 && store.isEmpty() && config.hasRole(NodeConfig.STORAGE)) {
+        if (unsure > 0 && store.isEmpty() && config.hasRole(NodeConfig.STORAGE_ROLE)) {
             report.addProblem(
                     unsure
                             + " backups of this site were not known to be at the other one."
@@ -380,7 +380,7 @@ final class NodeRecovery {
                             + " holdfast storage failover DEVICE --force;"
                             + " then: holdfast storage failback DEVICE");
         }
-        finish(staging, Optional.of(issuer), state);
+        installFoldersAndReport(staging, Optional.of(issuer), state);
     }
 
     /** Writes the operator and the revocation to the running cluster. Either write may be refused while a site is down. */
@@ -415,7 +415,7 @@ final class NodeRecovery {
             throws IOException, ConfigException {
         StateBackupFile from =
                 stateBackup.orElseThrow(() ->
-                        RecoveryPlan.refused(
+                        RecoveryPlan.refusal(
                                 nodeId,
                                 "no site answers with a majority of its nodes, and there is no store at "
                                         + RecoveryStagingFolder.storePath(request.folder(), nodeId),
@@ -426,7 +426,7 @@ final class NodeRecovery {
         RecoveryCertIssuer.requireCurrentCa(keys, state, clock);
         requireListed(state.mbr().orElseThrow());
         if (state.mbr().flatMap(Mbr::leaving).equals(Optional.of(site))) {
-            throw RecoveryPlan.refused(
+            throw RecoveryPlan.refusal(
                     nodeId,
                     "its site was being removed, and can no longer take over",
                     "Recover node l1 from this store, on a machine that has that one's address.");
@@ -475,7 +475,7 @@ final class NodeRecovery {
                         promise.toString(),
                         "nothingExpiresBefore",
                         until.toString()));
-        finish(staging, Optional.of(issuer), state);
+        installFoldersAndReport(staging, Optional.of(issuer), state);
         if (hostChange.isPresent() && mbr.has(Site.DR)) {
             report.addNextStep(
                     "site "
@@ -495,7 +495,7 @@ final class NodeRecovery {
         LogTail tail = survivors.readState(first);
         ClusterState state = tail.materialize();
         if (first.promise().orElseThrow().n() < state.epoch().n() + RecoveryPlan.MIN_EPOCH_LEAP) {
-            throw RecoveryPlan.refused(
+            throw RecoveryPlan.refusal(
                     nodeId,
                     "node " + first.node() + " is in the middle of a failover",
                     "Repeat it in a minute.");
@@ -508,7 +508,7 @@ final class NodeRecovery {
         report.addResult(
                 summary("The cluster state that node " + first.node() + " has recovered", state),
                 counts(state));
-        finish(staging, Optional.empty(), state);
+        installFoldersAndReport(staging, Optional.empty(), state);
     }
 
     /** Sets the node up as a standby member whose state a failover may use. */
@@ -553,7 +553,7 @@ final class NodeRecovery {
         }
     }
 
-    private void finish(
+    private void installFoldersAndReport(
             RecoveryStagingFolder staging, Optional<RecoveryCertIssuer> issuer, ClusterState state)
             throws IOException {
         Optional<Path> context =

@@ -69,7 +69,7 @@ final class RecoveryCertIssuer {
         this.credentials =
                 keys.memberCa()
                         .enrol(
-                                PeerIdentity.OPERATOR,
+                                PeerIdentity.OPERATOR_ROLE,
                                 name,
                                 revocations.earliestNotBefore(
                                         "operator/" + name,
@@ -91,7 +91,7 @@ final class RecoveryCertIssuer {
     private static List<Revocation> revocationsIn(
             ClusterState state, UnlockedMbr keys, InstantSource clock) throws IOException {
         TlsMaterial verifier =
-                keys.temporaryIdentity(PeerIdentity.OPERATOR, "recovery", clock.instant());
+                keys.temporaryIdentity(PeerIdentity.OPERATOR_ROLE, "recovery", clock.instant());
         List<Revocation> all = new ArrayList<>();
         for (VersionedResource resource : state.resources(Resource.Type.REVOCATION)) {
             try {

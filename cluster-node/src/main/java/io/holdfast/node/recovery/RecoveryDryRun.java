@@ -92,7 +92,8 @@ final class RecoveryDryRun {
                             sandbox,
                             tail,
                             RecoveryPlan.leapEpoch(now.epoch(), now.activeSite(), random),
-                            keys.temporaryIdentity(PeerIdentity.REHEARSAL, node, clock.instant()),
+                            keys.temporaryIdentity(
+                                    PeerIdentity.REHEARSAL_ROLE, node, clock.instant()),
                             clock,
                             random);
             report.addResult(

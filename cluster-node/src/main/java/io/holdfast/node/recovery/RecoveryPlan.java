@@ -66,7 +66,7 @@ record RecoveryPlan(Strategy strategy, Optional<NodeDescription> peer) {
         RecoveryPlan plan = choose(mbr, site, answers);
         if (!silent.isEmpty()
                 && (plan.strategy == Strategy.JOIN || plan.strategy == Strategy.FAIL_OVER)) {
-            throw refused(
+            throw refusal(
                     nodeId,
                     String.join(", ", silent)
                             + " of its site does not answer, and may have counted its lost vote in a failover",
@@ -76,20 +76,20 @@ record RecoveryPlan(Strategy strategy, Optional<NodeDescription> peer) {
         if (plan.strategy == Strategy.FAIL_OVER
                 && !Set.of("STANDBY", "AWAIT_CONFIRM").contains(plan.peer.orElseThrow().state())) {
             NodeDescription other = plan.peer.orElseThrow();
-            throw refused(
+            throw refusal(
                     nodeId,
                     "there is no leader, and node " + other.node() + " is " + other.state(),
                     "Repeat it in a minute. If it stays so, stop that site, and recover from a store.");
         }
         if (plan.strategy != Strategy.JOIN
                 && mbr.node(nodeId).filter(NodeAddress::isStorageNode).isPresent()) {
-            throw refused(
+            throw refusal(
                     nodeId,
                     "it is a storage node, and no site is active",
                     "Recover the first node of a site first.");
         }
         if (plan.strategy == Strategy.ALONE && site == Site.WITNESS) {
-            throw refused(
+            throw refusal(
                     nodeId,
                     "it is the witness, and no site is active",
                     "Recover a node with a store first.");
@@ -143,7 +143,7 @@ record RecoveryPlan(Strategy strategy, Optional<NodeDescription> peer) {
         return new Epoch(highest.n() + MIN_EPOCH_LEAP + random.nextInt(MIN_EPOCH_LEAP), site);
     }
 
-    static ApiException refused(String node, String reason, String hint) {
+    static ApiException refusal(String node, String reason, String hint) {
         return ApiException.refused("Node " + node + " is not recovered: " + reason + ".", hint);
     }
 }

@@ -64,7 +64,7 @@ final class RecoveryStagingFolder implements AutoCloseable {
             return;
         }
         if (!Files.isDirectory(path)) {
-            throw RecoveryPlan.refused(
+            throw RecoveryPlan.refusal(
                     nodeId,
                     path + " already exists, and a recovery overwrites nothing",
                     "Move all but data/store out of " + nodeFolder + ", or name another --dir.");

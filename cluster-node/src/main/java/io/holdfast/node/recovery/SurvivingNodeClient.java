@@ -49,7 +49,9 @@ final class SurvivingNodeClient implements AutoCloseable {
         this.channels =
                 new ChannelCache(
                         keys.temporaryIdentity(
-                                PeerIdentity.NODE, nodeId, clock.instant().minus(CERT_BACKDATE)));
+                                PeerIdentity.NODE_ROLE,
+                                nodeId,
+                                clock.instant().minus(CERT_BACKDATE)));
     }
 
     /** Whether the node's site port accepts connections. */
@@ -87,7 +89,8 @@ final class SurvivingNodeClient implements AutoCloseable {
             channels.close();
             channels =
                     new ChannelCache(
-                            keys.temporaryIdentity(PeerIdentity.NODE, nodeId, clock.instant()));
+                            keys.temporaryIdentity(
+                                    PeerIdentity.NODE_ROLE, nodeId, clock.instant()));
         }
         try {
             return client(node).describe(Optional.empty());
@@ -121,14 +124,14 @@ final class SurvivingNodeClient implements AutoCloseable {
 
     CatalogStatus catalogStatus(NodeDescription node, Endpoint at) throws RemoteException {
         return new CatalogClient(
-                        channels.channel(at, PeerIdentity.NODE, node.node()),
+                        channels.channel(at, PeerIdentity.NODE_ROLE, node.node()),
                         () -> WireCodec.context(keys.mbr().cluster(), node.promise().orElseThrow()))
                 .status();
     }
 
     private SiteRpcClient client(NodeAddress node) {
         return new SiteRpcClient(
-                channels.channel(node.site(), PeerIdentity.NODE, node.id()), RPC_TIMEOUT);
+                channels.channel(node.site(), PeerIdentity.NODE_ROLE, node.id()), RPC_TIMEOUT);
     }
 
     @Override

@@ -194,7 +194,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
                 otherSite(state, there),
                 IntStream.range(0, backups.size())
                         .filter(i -> !held.get(i))
-                        .mapToObj(i -> unreplicated(state, backups.get(i)))
+                        .mapToObj(i -> toUnreplicatedBackup(state, backups.get(i)))
                         .toList(),
                 state.expiries().stream()
                         .filter(expiry -> expiry.soleKeepingSite().equals(Optional.of(site)))
@@ -241,7 +241,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
                 .toList();
     }
 
-    private static Unreplicated unreplicated(ClusterState state, JobRecord job) {
+    private static Unreplicated toUnreplicatedBackup(ClusterState state, JobRecord job) {
         CatalogRecord row = job.row().orElseThrow();
         return new Unreplicated(
                 row.piece(),

@@ -171,7 +171,7 @@ final class ApiWiring {
                         Authorizer.wrap(approvals.api(), stateStore::state, clock),
                         services.audit,
                         stateStore::state);
-        if (core.site == Site.WITNESS || config.roles().equals(Set.of(NodeConfig.STORAGE))) {
+        if (core.site == Site.WITNESS || config.roles().equals(Set.of(NodeConfig.STORAGE_ROLE))) {
             parts.own(
                     RestServer.start(
                             config,

@@ -73,7 +73,7 @@ final class CatalogServer implements AutoCloseable {
      * @return the database, if {@code node.yml} names one
      */
     Optional<CatalogDatabase> start(Supplier<ClusterState> clusterState) throws IOException {
-        if (config.hasRole(NodeConfig.CATALOG_SERVER)) {
+        if (config.hasRole(NodeConfig.CATALOG_SERVER_ROLE)) {
             return serve(config.listen().catalog().orElseThrow());
         }
         if (config.site() != Site.WITNESS) {
@@ -163,7 +163,7 @@ final class CatalogServer implements AutoCloseable {
                                         guard,
                                         presenceCheck,
                                         alarms),
-                                Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR))
+                                Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.OPERATOR_ROLE))
                         .start();
         return Optional.of(open);
     }

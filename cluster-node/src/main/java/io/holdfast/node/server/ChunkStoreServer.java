@@ -82,7 +82,7 @@ final class ChunkStoreServer {
 
     Optional<FolderChunkStore> openStore(NodeStoreBinding storeBinding)
             throws IOException, ConfigException {
-        if (!config.hasRole(NodeConfig.STORAGE)) {
+        if (!config.hasRole(NodeConfig.STORAGE_ROLE)) {
             return Optional.empty();
         }
         FolderChunkStore store =
@@ -224,7 +224,7 @@ final class ChunkStoreServer {
             EpochGuard guard,
             RaftEventFanout events)
             throws IOException {
-        if (!config.hasRole(NodeConfig.STORAGE)) {
+        if (!config.hasRole(NodeConfig.STORAGE_ROLE)) {
             return List::of;
         }
         StateBackupWriter copier =

@@ -182,7 +182,7 @@ final class CoreWiring {
                         config.roleFile(),
                         config.data().resolve("site"));
 
-        switchSteps.lastClosedState().ifPresent(stateStore::setLastKnownState);
+        switchSteps.stateOfLastClosedLineage().ifPresent(stateStore::setLastKnownState);
         var pool = TlsIdentity.newHttpClient(tls);
         parts.own(pool::shutdownNow);
         restClients = endpoint -> RestClient.of(pool, new TlsIdentity(tls), endpoint).api();

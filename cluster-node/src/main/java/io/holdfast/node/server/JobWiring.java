@@ -62,7 +62,7 @@ final class JobWiring {
                         config, core.tls, issuer, core.revocations, stateStore::state, clock);
         JobRunner.Preparation preparation =
                 (job, lines) -> {
-                    dialInListener.requireAdmitted(job);
+                    dialInListener.requireAgentNotRefused(job);
                     credentials.renewIfRefused(job, core.rpcClients);
                     methodPush.prepare(job, lines);
                 };

@@ -378,7 +378,7 @@ public final class LeaderBackgroundTasks
                 leaderReady(stateStore.lineage(), raft.term(stateStore.lineage()));
             }
         }
-        topology.finishRemoval();
+        topology.finishSiteRemoval();
         if (stateStore.state().mbr().filter(m -> m.revision() != mbr.get().revision()).isEmpty()) {
             membership.adoptReadyNodes();
         }

@@ -138,7 +138,7 @@ final class SiteWiring {
                         .listen(core.address(config.listen().site()))
                         .service(
                                 new SiteRpcService(handler, core.incarnation, core.alarms),
-                                Set.of(PeerIdentity.NODE))
+                                Set.of(PeerIdentity.NODE_ROLE))
                         .start());
         controller.start(core.role);
         parts.own(PostRecoveryFailover.start(config.data(), controller, core.peerMonitor));

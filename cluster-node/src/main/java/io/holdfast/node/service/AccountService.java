@@ -144,7 +144,9 @@ public final class AccountService implements PeopleApi, AccountStore {
         UserAccount old = before.orElse(new UserAccount(change.id(), change.name(), Map.of()));
         UserAccount next = applyChange(old, UserAccount.CHAIN_FIELD, change);
         try {
-            if (!tls.verifySigner(next.chain(), PeerIdentity.OPERATOR).id().equals(next.name())) {
+            if (!tls.verifySigner(next.chain(), PeerIdentity.OPERATOR_ROLE)
+                    .id()
+                    .equals(next.name())) {
                 throw new CertificateException("its certificate is somebody else's");
             }
         } catch (CertificateException | FormatException e) {
@@ -158,13 +160,13 @@ public final class AccountService implements PeopleApi, AccountStore {
         if (state.resource(change.id()).isPresent()
                 || account(change.name()).isPresent()
                 || state.resource(Resource.Type.OPERATOR, change.name()).isPresent()) {
-            throw refused(
+            throw refusal(
                     change.name(),
                     "an operator, a user or a token has that name already",
                     "Choose another name");
         }
         if (state.resources(Resource.Type.ACCOUNT).size() >= MAX_ACCOUNTS) {
-            throw refused(
+            throw refusal(
                     change.name(),
                     "there are " + MAX_ACCOUNTS + " users and tokens",
                     "Remove some; see: holdfast token list");
@@ -177,7 +179,7 @@ public final class AccountService implements PeopleApi, AccountStore {
         if (!old.name().equals(change.name())
                 || !(next.equals(old)
                         || JoinToken.digest(old.field(guardField)).equals(change.replaces()))) {
-            throw refused(change.name(), "it was changed meanwhile", "Look at it, and try again");
+            throw refusal(change.name(), "it was changed meanwhile", "Look at it, and try again");
         }
         return next;
     }
@@ -201,7 +203,7 @@ public final class AccountService implements PeopleApi, AccountStore {
                                                                 .get(
                                                                         UserAccount
                                                                                 .AUTH_METHOD_FIELD)))) {
-            throw refused(
+            throw refusal(
                     change.name(),
                     "users can change only their own password and second factor",
                     "Ask an administrator: holdfast user set NAME --reset");
@@ -233,7 +235,7 @@ public final class AccountService implements PeopleApi, AccountStore {
         UsedTokenMarks all =
                 known.merge(UsedTokenMarks.parse(used.marks()).unexpiredAt(clock.instant()));
         if (all.expiryByMark().size() > UsedTokenMarks.MAX_PER_ACCOUNT) {
-            throw refused(
+            throw refusal(
                     account.name(),
                     "more than %s of its sessions and codes are used up"
                             .formatted(UsedTokenMarks.MAX_PER_ACCOUNT),
@@ -265,7 +267,7 @@ public final class AccountService implements PeopleApi, AccountStore {
         return account.toView(tls.revocations(), clock.instant());
     }
 
-    private static ApiException refused(String name, String why, String hint) {
+    private static ApiException refusal(String name, String why, String hint) {
         return ApiException.refused("Refused account " + name + ": " + why, hint);
     }
 

@@ -38,7 +38,7 @@ final class PackageTargets {
                                 new MethodRollout.Item(
                                         one, "acme", List.of("linux-x64"), "0".repeat(64), 7))
                         .rolledBack(Optional.of(one))
-                        .staged(new Release(1, 1, 0), 5, List.of());
+                        .withStagedVersion(new Release(1, 1, 0), 5, List.of());
         VendorTrustStatement trust =
                 new VendorTrustStatement("acme", 1, List.of(vendor.getPublic()));
         targets.add(

@@ -101,7 +101,7 @@ final class RequestTargets {
 
     /** The operator's connections. */
     static HttpClient operator(ServedCluster cluster) {
-        return TestPki.patient(cluster.pki.of(PeerIdentity.OPERATOR, "ada"));
+        return TestPki.patient(cluster.pki.of(PeerIdentity.OPERATOR_ROLE, "ada"));
     }
 
     private record Answer(Status status, Optional<ErrorDetail.Code> reason) {
@@ -122,7 +122,9 @@ final class RequestTargets {
         for (String role : List.of("agent", "node", "rehearsal", "operator", "storage")) {
             Optional<TlsMaterial> peer = Optional.of(cluster.pki.of(role, "client"));
             UnaryOperator<Message> context =
-                    role.equals(PeerIdentity.REHEARSAL) ? cluster::inDrill : cluster::inContext;
+                    role.equals(PeerIdentity.REHEARSAL_ROLE)
+                            ? cluster::inDrill
+                            : cluster::inContext;
             for (Endpoint server : cluster.servers()) {
                 Message first = context.apply(call.message());
                 if (!send(cluster, server, peer, call, first).refusesRole()) {

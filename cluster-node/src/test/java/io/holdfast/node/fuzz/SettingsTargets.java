@@ -52,7 +52,8 @@ final class SettingsTargets {
         CatalogRecord ordered =
                 WireCodec.record(
                         ID, PieceFields.newBuilder().setClient(WireCodec.bytes(ID)).build());
-        SettingsPiece piece = SettingsPieceCodec.seal("South", adapter.read(), ordered, ID, keys);
+        SettingsPiece piece =
+                SettingsPieceCodec.seal("South", adapter.readSettings(), ordered, ID, keys);
         Reference root = PieceHeader.parse(piece.getHeader().toByteArray()).open(keys);
         TlsMaterial operator = new TestPki(ID).of("operator", "ada");
         GroupRestoreOrderCrypto.Maker maker =
@@ -89,7 +90,7 @@ final class SettingsTargets {
                         "settings-folder",
                         SettingsPieceCodec.open(piece, _ -> root),
                         bytes ->
-                                adapter.write(
+                                adapter.writeSettings(
                                         SettingsPieceCodec.parseDocument(bytes).getSettingsList())),
                 of(
                         "group-order",

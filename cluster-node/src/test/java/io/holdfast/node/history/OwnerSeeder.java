@@ -82,7 +82,7 @@ final class OwnerSeeder {
     private List<Resource> own(ClusterState state, Resource client, int n) {
         String person = "person-" + n;
         MemberCredentials key =
-                issuer.enrol(PeerIdentity.OPERATOR, person, Duration.ofDays(700), List.of());
+                issuer.enrol(PeerIdentity.OPERATOR_ROLE, person, Duration.ofDays(700), List.of());
         UUID id = UUID.randomUUID();
         // As long as a sealed key is. Nobody signs in with it.
         Resource account =

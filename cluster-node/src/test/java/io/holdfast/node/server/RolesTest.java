@@ -124,7 +124,7 @@ class RolesTest {
                     outcome = call(cluster, server, column, own);
                 }
                 outcomes.add(outcome == Outcome.CUT ? Outcome.REFUSED : outcome);
-                if (column.equals(PeerIdentity.AGENT)
+                if (column.equals(PeerIdentity.AGENT_ROLE)
                         && !server.equals(ServedCluster.AGENT)
                         && outcome != Outcome.CUT) {
                     assertThat(cluster.alarmsOfClients() > before)
@@ -171,7 +171,8 @@ class RolesTest {
         return ServedCluster.Call.of(
                 request.method(),
                 open.toBuilder()
-                        .setTicket(JobTickets.sign(body, cluster.pki.of(PeerIdentity.NODE, "l1")))
+                        .setTicket(
+                                JobTickets.sign(body, cluster.pki.of(PeerIdentity.NODE_ROLE, "l1")))
                         .build());
     }
 
@@ -223,7 +224,7 @@ class RolesTest {
                 new Metadata());
         call.request(1);
         call.sendMessage(
-                column.equals(PeerIdentity.REHEARSAL)
+                column.equals(PeerIdentity.REHEARSAL_ROLE)
                         ? cluster.inDrill(request.message())
                         : request.message());
         call.halfClose();

@@ -103,10 +103,10 @@ public final class ServedCluster implements AutoCloseable {
         pki = new TestPki(mbr.cluster());
         context = WireCodec.context(mbr.cluster(), new Epoch(1, Site.LOCAL));
         Path home = folder.resolve("c/nodes/l1");
-        save(pki.of(PeerIdentity.NODE, "l1"), home.resolve("identity"));
-        save(pki.of(PeerIdentity.STORAGE, "l1"), home.resolve("storage-identity"));
-        save(pki.of(PeerIdentity.REHEARSAL, "l1"), home.resolve("rehearsal-identity"));
-        save(pki.of(PeerIdentity.AGENT, "client"), folder.resolve("agent/identity"));
+        save(pki.of(PeerIdentity.NODE_ROLE, "l1"), home.resolve("identity"));
+        save(pki.of(PeerIdentity.STORAGE_ROLE, "l1"), home.resolve("storage-identity"));
+        save(pki.of(PeerIdentity.REHEARSAL_ROLE, "l1"), home.resolve("rehearsal-identity"));
+        save(pki.of(PeerIdentity.AGENT_ROLE, "client"), folder.resolve("agent/identity"));
         ClientKeysFile.save(
                 ClientKeys.create(
                         new UUID(1, 1),
@@ -120,7 +120,7 @@ public final class ServedCluster implements AutoCloseable {
         node.revocations().setCurrent(true);
         try {
             dialIn =
-                    GrpcServerHost.builder(pki.of(PeerIdentity.NODE, "l1"))
+                    GrpcServerHost.builder(pki.of(PeerIdentity.NODE_ROLE, "l1"))
                             .listen(new InetSocketAddress(HOST, 0))
                             .service(
                                     new DialInService((_, _) -> Optional.empty()),
@@ -188,7 +188,7 @@ public final class ServedCluster implements AutoCloseable {
         SslContextBuilder ssl =
                 SslContextBuilder.forClient()
                         .trustManager(
-                                pki.of(PeerIdentity.OPERATOR, "x")
+                                pki.of(PeerIdentity.OPERATOR_ROLE, "x")
                                         .trustManager(PeerIdentity.ROLES));
         as.ifPresent(own -> ssl.keyManager(own.key(), own.chain().toArray(X509Certificate[]::new)));
         ManagedChannel channel =

@@ -90,7 +90,7 @@ class DestructiveStatementsTest {
                         .withPackage(
                                 new MethodRollout.Item(
                                         one, "acme", List.of("linux-x64"), "0".repeat(64), 1))
-                        .staged(one, 100, List.of())
+                        .withStagedVersion(one, 100, List.of())
                         .withTimestamp(Instant.EPOCH);
         cluster.put(SignedAdminStatement.sign(tar, ada).toResource());
         assertThat(warnings(cluster, "tar:///srv")).isEmpty();

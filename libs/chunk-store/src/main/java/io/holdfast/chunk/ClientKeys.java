@@ -237,14 +237,14 @@ public final class ClientKeys {
     public static ClientKeys parse(byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         if (bytes.length < FIXED_BYTES + 6 || in.getInt() != MAGIC) {
-            throw damaged(bytes, "magic HFCK");
+            throw formatError(bytes, "magic HFCK");
         }
         int version = in.getInt();
         if (version != VERSION) {
             throw new FormatException("client keys", "version " + version, 4, "version 2");
         }
         if (in.getInt(bytes.length - 4) != Checksums.crc32c(bytes, 0, bytes.length - 4)) {
-            throw damaged(bytes, "a matching checksum");
+            throw formatError(bytes, "a matching checksum");
         }
         UUID domain = new UUID(in.getLong(), in.getLong());
         UUID client = new UUID(in.getLong(), in.getLong());
@@ -253,19 +253,19 @@ public final class ClientKeys {
         if (count < 1
                 || count > MAX_CLIENT_SECRETS
                 || bytes.length < FIXED_BYTES + (4 + SECRET_BYTES) * count + 6) {
-            throw damaged(bytes, "1 to " + MAX_CLIENT_SECRETS + " secrets");
+            throw formatError(bytes, "1 to " + MAX_CLIENT_SECRETS + " secrets");
         }
         TreeMap<Integer, byte[]> clientSecrets = new TreeMap<>();
         for (int i = 0; i < count; i++) {
             int epoch = in.getInt();
             if (epoch < 1 || !clientSecrets.isEmpty() && epoch <= clientSecrets.lastKey()) {
-                throw damaged(bytes, "rising epochs");
+                throw formatError(bytes, "rising epochs");
             }
             clientSecrets.put(epoch, readSecret(in));
         }
         byte[] recoverySlot = new byte[in.getShort() & 0xffff];
         if (in.remaining() != recoverySlot.length + 4) {
-            throw damaged(bytes, "a recovery slot of " + recoverySlot.length + " bytes");
+            throw formatError(bytes, "a recovery slot of " + recoverySlot.length + " bytes");
         }
         in.get(recoverySlot);
         return new ClientKeys(domain, client, domainSecret, clientSecrets, recoverySlot);
@@ -277,7 +277,7 @@ public final class ClientKeys {
         return secret;
     }
 
-    private static FormatException damaged(byte[] bytes, String expected) {
+    private static FormatException formatError(byte[] bytes, String expected) {
         return new FormatException("client keys", bytes.length + " bytes", expected);
     }
 

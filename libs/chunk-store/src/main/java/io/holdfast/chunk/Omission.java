@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  */
 public record Omission(String path, String reason) {
     public Omission {
-        path = normalized(path);
+        path = normalizePath(path);
     }
 
     public static Omission of(byte[] path, String reason) {
@@ -26,7 +26,7 @@ public record Omission(String path, String reason) {
 
     /** Whether this omission is at, below or above a path, and so matters to a restore of that path. */
     public boolean affects(byte[] restored) {
-        String other = normalized(new String(restored, ISO_8859_1));
+        String other = normalizePath(new String(restored, ISO_8859_1));
         return isWithin(path, other) || isWithin(other, path);
     }
 
@@ -43,7 +43,7 @@ public record Omission(String path, String reason) {
         return folder.isEmpty() || (path + "/").startsWith(folder + "/");
     }
 
-    private static String normalized(String path) {
+    private static String normalizePath(String path) {
         return Arrays.stream(path.split("/", -1))
                 .filter(name -> !name.isEmpty() && !name.equals("."))
                 .collect(Collectors.joining("/"));

@@ -61,7 +61,9 @@ public final class ImportUpload implements PieceWriter.Source {
                                         (endpoint, id) ->
                                                 new StorageClient(
                                                         channels.channel(
-                                                                endpoint, PeerIdentity.STORAGE, id),
+                                                                endpoint,
+                                                                PeerIdentity.STORAGE_ROLE,
+                                                                id),
                                                         WireCodec.contexts(
                                                                 tls.identity().cluster(),
                                                                 () ->

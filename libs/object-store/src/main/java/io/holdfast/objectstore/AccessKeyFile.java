@@ -25,11 +25,11 @@ import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
  */
 record AccessKeyFile(Path file) implements AwsCredentialsProvider {
     private static final int MAX_BYTES = 16 << 10;
-    private static final String QUOTED = "\"[^\"\\s]*\"|'[^'\\s]*'|[“‘]\\S*[”’]";
+    private static final String QUOTED_VALUE_REGEX = "\"[^\"\\s]*\"|'[^'\\s]*'|[“‘]\\S*[”’]";
     private static final Pattern ASSIGNMENT_PATTERN =
             Pattern.compile(
                     "(?im)^\\h*+(?:export\\h+|set\\h+|\\$env:)?([a-z][a-z_ ]*+)\\h*[=:]\\h*+(?:("
-                            + QUOTED
+                            + QUOTED_VALUE_REGEX
                             + ");?|([!-~]+))(?:\\h+[#;].*|\\h*)$");
     private static final Pattern JSON_FIELD_PATTERN =
             Pattern.compile("\"(\\w+)\"\\s*:\\s*\"([^\"\\\\]*)\"");

@@ -185,7 +185,7 @@ public final class FileNameIndex implements AutoCloseable {
                         .toList();
         if (missing.isEmpty()) {
             if (!desired.pieces.keySet().containsAll(indexed)) {
-                add(desired, List.of(), (_, _) -> {}); // reads no frames
+                indexPieces(desired, List.of(), (_, _) -> {}); // reads no frames
             }
             return false;
         }
@@ -194,7 +194,7 @@ public final class FileNameIndex implements AutoCloseable {
                 missing.stream().filter(piece -> store.equals(desired.pieces.get(piece))).toList();
         try (JobStorage session = desired.storages.open(store)) {
             // Index the first piece alone, since a search may be waiting for it.
-            addOrSplit(
+            indexReadablePieces(
                     desired,
                     inStore.stream().limit(indexed.isEmpty() ? 1 : MAX_PIECES_PER_PASS).toList(),
                     session);
@@ -209,17 +209,18 @@ public final class FileNameIndex implements AutoCloseable {
      *
      * @throws IOException if the storage or the local disk fails
      */
-    private void addOrSplit(DesiredState desired, List<ChunkId> pieces, JobStorage session)
+    private void indexReadablePieces(DesiredState desired, List<ChunkId> pieces, JobStorage session)
             throws IOException {
         try {
-            add(desired, pieces, session);
+            indexPieces(desired, pieces, session);
         } catch (IOException e) {
             if (!(e instanceof JobFailed) && PieceReader.damage(e) == null) {
                 throw e;
             }
             if (pieces.size() > 1) {
-                addOrSplit(desired, pieces.subList(0, pieces.size() / 2), session);
-                addOrSplit(desired, pieces.subList(pieces.size() / 2, pieces.size()), session);
+                indexReadablePieces(desired, pieces.subList(0, pieces.size() / 2), session);
+                indexReadablePieces(
+                        desired, pieces.subList(pieces.size() / 2, pieces.size()), session);
             } else if (indexedPieces(false)
                     .equals(indexedPieces(true))) { // else the index itself was damaged
                 recordFailure(pieces, e);
@@ -227,7 +228,7 @@ public final class FileNameIndex implements AutoCloseable {
         }
     }
 
-    private void add(DesiredState desired, List<ChunkId> pieces, FrameSource session)
+    private void indexPieces(DesiredState desired, List<ChunkId> pieces, FrameSource session)
             throws IOException {
         SubfolderPrefetcher prefetcher =
                 read(old -> new SubfolderPrefetcher(session, new FileNameIndexFormat.Reader(old)));

@@ -192,7 +192,7 @@ final class InstalledPackages {
 
     /** The newest agent that has not failed. */
     Optional<Unpacked> newestUsableAgent() {
-        return packages(PackageManifest.AGENT).stream()
+        return packages(PackageManifest.AGENT_PACKAGE).stream()
                 .filter(unpacked -> Files.notExists(failureFile(unpacked.sha256())))
                 .findFirst();
     }

@@ -373,7 +373,7 @@ final class PackageProgramMethod implements StreamMethod {
         List<String> write = new ArrayList<>(access.write());
         write.addAll(List.of("/dev/null", temp.toString(), settingsDir.toString()));
         List<String> command = ProgramSandbox.resolveCommand(unpacked.folder(), code.command());
-        if (code.command().getFirst().equals(PackageManifest.JAVA)) {
+        if (code.command().getFirst().equals(PackageManifest.JAVA_COMMAND)) {
             read.add(ProgramSandbox.javaHome());
             command.addAll(
                     1,

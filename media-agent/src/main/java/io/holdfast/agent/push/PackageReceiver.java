@@ -109,7 +109,7 @@ public final class PackageReceiver {
                 QueryReply.newBuilder().addAllRefused(applyStatements(request.getStatementsList()));
         String name = request.getMethod();
         version(name).ifPresent(version -> reply.setPresent(true).setVersion(version));
-        if (name.equals(PackageManifest.AGENT)) {
+        if (name.equals(PackageManifest.AGENT_PACKAGE)) {
             reply.setSha256(runningAgentSha256());
             for (Unpacked newest : installed.packages(name).stream().limit(1).toList()) {
                 if (!newest.sha256().equals(runningAgentSha256())) {
@@ -129,9 +129,9 @@ public final class PackageReceiver {
     }
 
     private Optional<String> version(String name) {
-        return Set.of(PackageManifest.AGENT, "READ", "WRITE", "LIST").contains(name)
+        return Set.of(PackageManifest.AGENT_PACKAGE, "READ", "WRITE", "LIST").contains(name)
                 ? Optional.of(host.version())
-                : methods.named(name).map(Method::version);
+                : methods.findByName(name).map(Method::version);
     }
 
     /** Verifies and stores the statements, and returns a reason for each rejected one. */
@@ -252,7 +252,7 @@ public final class PackageReceiver {
         if (installed.vendorKeys(item.vendor()).isEmpty()) {
             throw rejection(distrusted);
         }
-        if (name.equals(PackageManifest.AGENT) && supervision.isEmpty()) {
+        if (name.equals(PackageManifest.AGENT_PACKAGE) && supervision.isEmpty()) {
             throw rejection("this agent runs inside another program");
         }
         return item;
@@ -299,7 +299,7 @@ public final class PackageReceiver {
             incomingPackages.retain(Set.of(), Instant.now(), Duration.ofDays(1));
         }
         List<Unpacked> packages = new ArrayList<>(List.of(fresh));
-        if (name.equals(PackageManifest.AGENT)) {
+        if (name.equals(PackageManifest.AGENT_PACKAGE)) {
             installed.packages(name).stream()
                     .filter(unpacked ->
                             unpacked.sha256().equals(runningAgentSha256())
@@ -336,7 +336,7 @@ public final class PackageReceiver {
         Map<String, Method> pushed = new LinkedHashMap<>();
         for (String name : installed.methodNames()) {
             removeDisallowed(name);
-            if (name.equals(PackageManifest.AGENT)) {
+            if (name.equals(PackageManifest.AGENT_PACKAGE)) {
                 continue;
             }
             for (Unpacked unpacked : installed.packages(name)) {
@@ -352,7 +352,7 @@ public final class PackageReceiver {
                 }
             }
         }
-        methods.pushed(pushed);
+        methods.replacePushedMethods(pushed);
         methodsBySha256.keySet().retainAll(pushed.keySet());
         if (supervision.isPresent() && jobs.isIdle()) {
             installed.deleteUnused(runningAgentSha256());

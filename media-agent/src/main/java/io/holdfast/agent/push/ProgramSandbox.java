@@ -39,7 +39,7 @@ record ProgramSandbox(
         List<String> command = new ArrayList<>(words);
         command.set(
                 0,
-                words.getFirst().equals(PackageManifest.JAVA)
+                words.getFirst().equals(PackageManifest.JAVA_COMMAND)
                         ? javaHome() + "/bin/java"
                         : folder.resolve(words.getFirst()).toString());
         return command;

@@ -37,8 +37,8 @@ final class AgentJobRunner implements PackageReceiver.Jobs {
     private final JobStateStore jobStateStore;
     private final JobTaskFactory taskFactory;
     private final Map<UUID, AgentJob> jobs = new ConcurrentHashMap<>();
-    private final Semaphore jobPermits = new Semaphore(MAX_RUNNING_JOBS, true);
-    private final Semaphore grantedRestorePermits = new Semaphore(MAX_RUNNING_JOBS, true);
+    private final Semaphore jobSlots = new Semaphore(MAX_RUNNING_JOBS, true);
+    private final Semaphore readGrantRestoreSlots = new Semaphore(MAX_RUNNING_JOBS, true);
     private volatile boolean closed;
 
     AgentJobRunner(JobStateStore jobStateStore, JobTaskFactory taskFactory) {
@@ -71,7 +71,7 @@ final class AgentJobRunner implements PackageReceiver.Jobs {
         jobStateStore.begin(id, HookedBackupRunner.encodeCleanup(order));
         AgentJob job = new AgentJob(id);
         jobs.put(id, job);
-        Semaphore permits = order.getRestore().hasGrant() ? grantedRestorePermits : jobPermits;
+        Semaphore permits = order.getRestore().hasGrant() ? readGrantRestoreSlots : jobSlots;
         if (order.getBackup().getLevel().equals(WalSource.LEVEL)) {
             job.markLogShipping();
         }

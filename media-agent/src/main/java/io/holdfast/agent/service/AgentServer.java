@@ -221,7 +221,8 @@ public final class AgentServer implements AgentMain.Program {
                                     tls,
                                     keys,
                                     (endpoint, id) ->
-                                            channels.channel(endpoint, PeerIdentity.STORAGE, id),
+                                            channels.channel(
+                                                    endpoint, PeerIdentity.STORAGE_ROLE, id),
                                     config.dataDir(),
                                     config.workers(),
                                     Runtime.getRuntime().maxMemory(),
@@ -234,7 +235,8 @@ public final class AgentServer implements AgentMain.Program {
                                     identity,
                                     keys,
                                     (endpoint, id) ->
-                                            channels.channel(endpoint, PeerIdentity.REHEARSAL, id),
+                                            channels.channel(
+                                                    endpoint, PeerIdentity.REHEARSAL_ROLE, id),
                                     config.dataDir().resolve("rehearsal"),
                                     config.workers()));
             var contextCheck = new RequestContextCheck(identity.cluster(), guard, alarms);

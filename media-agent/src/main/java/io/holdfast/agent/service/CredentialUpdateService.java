@@ -22,7 +22,7 @@ import java.util.Set;
 /** Receives renewed certificates, revocations and dedup domain moves from nodes, and verifies their signatures. Thread-safe. */
 public final class CredentialUpdateService extends CertificatesGrpc.CertificatesImplBase {
     /** The roles that may call this service. */
-    public static final Set<String> ROLES = Set.of(PeerIdentity.NODE);
+    public static final Set<String> ROLES = Set.of(PeerIdentity.NODE_ROLE);
 
     private final TlsMaterial tls;
     private final RevocationList revocations;

@@ -73,7 +73,7 @@ public final class DownloadWriter implements TreeDiff.Sink {
                             piece,
                             out,
                             entry.name().length > 0 ? entry.name() : "backup".getBytes(UTF_8))
-                    .write(entry, OmissionReport.of(piece, List.of(permit.path())).lines());
+                    .writeZip(entry, OmissionReport.of(piece, List.of(permit.path())).lines());
         } else {
             new FileContent(piece, entry).copyTo(out);
         }
@@ -81,7 +81,7 @@ public final class DownloadWriter implements TreeDiff.Sink {
     }
 
     /** Writes a folder as a zip. On failure the zip is left unfinished, so that it cannot be mistaken for a complete one. */
-    private void write(ManifestEntry folder, List<String> omissions) throws IOException {
+    private void writeZip(ManifestEntry folder, List<String> omissions) throws IOException {
         zip.setLevel(Deflater.BEST_SPEED);
         TreeDiff.walk(piece, folder, this);
         if (skippedCount > 0) {

@@ -198,7 +198,7 @@ final class JobTaskFactory {
     /** Returns the names and versions of the methods that handle an input. */
     private String methodVersions(Identifier input) {
         return Source.methodsOf(input).stream()
-                .flatMap(name -> methods.named(name).stream())
+                .flatMap(name -> methods.findByName(name).stream())
                 .map(method -> method.name() + " " + method.version())
                 .collect(Collectors.joining(", "));
     }

@@ -96,7 +96,7 @@ import java.util.function.Supplier;
 public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         implements AutoCloseable {
     private static final long EVENT_INTERVAL_MILLIS = 250;
-    static final Set<String> ROLES = Set.of(PeerIdentity.NODE);
+    static final Set<String> ROLES = Set.of(PeerIdentity.NODE_ROLE);
 
     private final Options options;
     private final RequestContextCheck contextCheck;

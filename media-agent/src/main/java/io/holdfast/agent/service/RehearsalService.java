@@ -60,7 +60,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
     /** The roles that may call this service. */
-    public static final Set<String> ROLES = Set.of(PeerIdentity.REHEARSAL);
+    public static final Set<String> ROLES = Set.of(PeerIdentity.REHEARSAL_ROLE);
 
     private static final Logger log = LoggerFactory.getLogger(RehearsalService.class);
     private static final int MAX_PROBLEMS = 20;

@@ -34,7 +34,7 @@ final class RoamingConnection implements AutoCloseable {
 
     private final Path serversFile;
     private final AgentDialer dialer;
-    private final Thread watcher =
+    private final Thread networkWatcher =
             Thread.ofVirtual().name("network-watch").unstarted(this::watchNetwork);
     private final Runnable closeStorageChannels;
     private List<Endpoint> savedServers;
@@ -54,7 +54,7 @@ final class RoamingConnection implements AutoCloseable {
         this.dialer = new AgentDialer(tls, AgentConfig.loopback(port), this::updateServers);
         Files.writeString(config.portFile(), port + "\n");
         dialer.dial(Stream.concat(config.servers().stream(), savedServers.stream()).toList());
-        watcher.start();
+        networkWatcher.start();
     }
 
     private List<Endpoint> loadServers() {
@@ -127,7 +127,7 @@ final class RoamingConnection implements AutoCloseable {
 
     @Override
     public void close() {
-        watcher.interrupt();
+        networkWatcher.interrupt();
         dialer.close();
     }
 }

@@ -111,7 +111,8 @@ public final class DeviceSettingsHandler {
                                 .formatted(keys.get().client(), ordered.client()));
             }
             UUID job = WireCodec.uuid(request.getJob(), "job id");
-            reply.setPiece(SettingsPieceCodec.seal(tag, adapter.read(), ordered, job, keys.get()));
+            reply.setPiece(
+                    SettingsPieceCodec.seal(tag, adapter.readSettings(), ordered, job, keys.get()));
         }
         return reply.build();
     }
@@ -199,7 +200,7 @@ public final class DeviceSettingsHandler {
             throws IOException {
         boolean differs = !hasSettings(adapter, document.getSettingsList());
         if (differs && !request.getDryRun()) {
-            adapter.write(document.getSettingsList());
+            adapter.writeSettings(document.getSettingsList());
         }
         return reply(differs, document);
     }
@@ -207,7 +208,7 @@ public final class DeviceSettingsHandler {
     private static boolean hasSettings(SettingsAdapter adapter, List<Setting> settings)
             throws IOException {
         try {
-            return adapter.read().equals(settings);
+            return adapter.readSettings().equals(settings);
         } catch (RemoteException e) {
             throw e;
         } catch (IOException e) {
@@ -227,17 +228,17 @@ public final class DeviceSettingsHandler {
         Identifier identifier = Identifier.parse(text);
         if (!identifier.method().equals(direction)
                 || !SettingsPieceCodec.isSettingsIdentifier(identifier)
-                || !List.of(SettingsPieceCodec.TAG, SettingsPieceCodec.TAG_AND_SETTINGS)
+                || !List.of(SettingsPieceCodec.READ_LOCATION, SettingsPieceCodec.WRITE_LOCATION)
                         .contains(identifier.location())) {
             throw new IOException(
                     "Refused %s: expected %s:%s?%s"
                             .formatted(
                                     identifier,
                                     direction,
-                                    SettingsPieceCodec.METHOD,
+                                    SettingsPieceCodec.METHOD_NAME,
                                     direction.equals("READ")
-                                            ? SettingsPieceCodec.TAG
-                                            : SettingsPieceCodec.TAG_AND_SETTINGS));
+                                            ? SettingsPieceCodec.READ_LOCATION
+                                            : SettingsPieceCodec.WRITE_LOCATION));
         }
     }
 }

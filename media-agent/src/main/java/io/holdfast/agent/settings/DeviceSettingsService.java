@@ -48,7 +48,7 @@ import java.util.function.Supplier;
  */
 public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
     /** The roles that may call this service. */
-    public static final Set<String> ROLES = Set.of(PeerIdentity.NODE);
+    public static final Set<String> ROLES = Set.of(PeerIdentity.NODE_ROLE);
 
     private static final int LOCK_TIMEOUT_SECONDS = 10;
 

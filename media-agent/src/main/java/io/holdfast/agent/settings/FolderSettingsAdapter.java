@@ -83,12 +83,12 @@ record FolderSettingsAdapter(
     }
 
     @Override
-    public List<Setting> read() throws IOException {
+    public List<Setting> readSettings() throws IOException {
         recover();
         try (DirectoryStream<Path> parent =
                 Files.newDirectoryStream(Objects.requireNonNull(folder.getParent()))) {
             Walk walk = new Walk();
-            walk.add((SecureDirectoryStream<Path>) parent, folder, "", 0);
+            walk.collectSettings((SecureDirectoryStream<Path>) parent, folder, "", 0);
             return List.copyOf(walk.found.values());
         } catch (DirectoryIteratorException e) {
             throw Objects.requireNonNull(e.getCause());
@@ -100,7 +100,7 @@ record FolderSettingsAdapter(
         final SortedMap<String, Setting> found = new TreeMap<>();
         private long bytes;
 
-        void add(SecureDirectoryStream<Path> parent, Path path, String name, int depth)
+        void collectSettings(SecureDirectoryStream<Path> parent, Path path, String name, int depth)
                 throws IOException {
             Path last = Objects.requireNonNull(path.getFileName());
             PosixFileAttributes attributes =
@@ -147,7 +147,7 @@ record FolderSettingsAdapter(
                     for (Path child : below) {
                         String childName = (name.isEmpty() ? "" : name + "/") + child.getFileName();
                         if (!isKept(childName)) {
-                            add(below, child, childName, depth + 1);
+                            collectSettings(below, child, childName, depth + 1);
                         }
                     }
                 }
@@ -156,7 +156,7 @@ record FolderSettingsAdapter(
     }
 
     @Override
-    public void write(List<Setting> all) throws IOException {
+    public void writeSettings(List<Setting> all) throws IOException {
         List<Setting> settings =
                 all.stream()
                         .filter(setting -> !isKept(setting.getName().split("/", 2)[0]))

@@ -149,7 +149,7 @@ record HttpSettingsAdapter(
     }
 
     @Override
-    public List<Setting> read() throws IOException {
+    public List<Setting> readSettings() throws IOException {
         List<Setting> settings = new ArrayList<>();
         for (Map.Entry<String, URI> url : urls.entrySet()) {
             byte[] body = withDeviceFields(url.getKey(), transport.get(url.getValue()), Map.of());
@@ -163,7 +163,7 @@ record HttpSettingsAdapter(
     }
 
     @Override
-    public void write(List<Setting> settings) throws IOException {
+    public void writeSettings(List<Setting> settings) throws IOException {
         if (!settings.stream().map(Setting::getName).toList().equals(List.copyOf(urls.keySet()))
                 || settings.stream().anyMatch(setting -> setting.getKind() != Setting.Kind.VALUE)) {
             throw new IOException(

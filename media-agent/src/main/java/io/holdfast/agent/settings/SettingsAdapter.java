@@ -13,12 +13,12 @@ public interface SettingsAdapter {
     String tag() throws IOException;
 
     /** Returns the settings sorted by name, excluding device-specific values. */
-    List<Setting> read() throws IOException;
+    List<Setting> readSettings() throws IOException;
 
     /**
      * Durably replaces the settings, preserving the tag and device-specific values.
      *
-     * @param settings untrusted: from any device's {@link #read}, or forged by an attacker
+     * @param settings untrusted: from any device's {@link #readSettings}, or forged by an attacker
      */
-    void write(List<Setting> settings) throws IOException;
+    void writeSettings(List<Setting> settings) throws IOException;
 }

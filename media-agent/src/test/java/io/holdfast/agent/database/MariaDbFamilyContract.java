@@ -2,7 +2,7 @@ package io.holdfast.agent.database;
 
 import static io.holdfast.agent.database.ClientMachine.complete;
 import static io.holdfast.agent.database.ClientMachine.failed;
-import static io.holdfast.agent.database.MariaDbClientRunner.quoted;
+import static io.holdfast.agent.database.MariaDbClientRunner.quoteIdentifier;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.database.ClientMachine.Backup;
@@ -104,7 +104,10 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
     }
 
     static void application(String database, String user) throws IOException {
-        sql(APPLICATION.replace("$DB", quoted(database)).replace("$USER", user + "@localhost"));
+        sql(
+                APPLICATION
+                        .replace("$DB", quoteIdentifier(database))
+                        .replace("$USER", user + "@localhost"));
     }
 
     static Backup backup(String database) {
@@ -183,7 +186,7 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
         application(name, "odd" + name.length());
         String original = dump(name);
         Backup backup = backup(name);
-        sql("DROP DATABASE " + quoted(name));
+        sql("DROP DATABASE " + quoteIdentifier(name));
 
         complete(overwrite(backup, name));
 

@@ -207,7 +207,8 @@ class PushTest {
         assertRefused(two, "not meant for this client");
         push(one);
         MethodRollout second =
-                first.staged(two.item().version(), 5, List.of(fixture.client.toString()));
+                first.withStagedVersion(
+                        two.item().version(), 5, List.of(fixture.client.toString()));
         say(second);
         push(two);
 
@@ -532,7 +533,7 @@ class PushTest {
     private static MethodRollout forAll(Packed packed) {
         return MethodRollout.none(packed.name())
                 .withPackage(packed.item())
-                .staged(packed.item().version(), 100, List.of());
+                .withStagedVersion(packed.item().version(), 100, List.of());
     }
 
     private SignedAdminStatement say(AdminStatement statement) {

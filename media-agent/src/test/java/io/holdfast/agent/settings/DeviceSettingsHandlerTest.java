@@ -81,7 +81,7 @@ class DeviceSettingsHandlerTest {
         }
 
         @Override
-        public List<Setting> read() {
+        public List<Setting> readSettings() {
             return List.of(
                     Setting.newBuilder()
                             .setName("v")
@@ -90,7 +90,7 @@ class DeviceSettingsHandlerTest {
         }
 
         @Override
-        public void write(List<Setting> settings) {
+        public void writeSettings(List<Setting> settings) {
             value = settings.getFirst().getValue().toStringUtf8();
             writes++;
         }
@@ -282,10 +282,10 @@ class DeviceSettingsHandlerTest {
                         good.toBuilder().setData(south.getData()).build(),
                         good.toBuilder().setHeader(ByteString.copyFrom(reaching.frame())).build(),
                         SettingsPieceCodec.seal(
-                                "North", house.read(), ordered, house.id, house.keys),
+                                "North", house.readSettings(), ordered, house.id, house.keys),
                         SettingsPieceCodec.seal(
                                 house.tag,
-                                house.read(),
+                                house.readSettings(),
                                 ordered.with(0, Map.of("lock", "P999D")),
                                 house.id,
                                 house.keys))) {

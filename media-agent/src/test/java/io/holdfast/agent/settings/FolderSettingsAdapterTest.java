@@ -42,10 +42,10 @@ class FolderSettingsAdapterTest {
         Path house = folder("house");
         Files.writeString(house.resolve("stale.conf"), "old");
 
-        adapter(house).write(adapter(model).read());
+        adapter(house).writeSettings(adapter(model).readSettings());
 
-        assertThat(adapter(house).read()).isEqualTo(adapter(model).read());
-        assertThat(adapter(model).read())
+        assertThat(adapter(house).readSettings()).isEqualTo(adapter(model).readSettings());
+        assertThat(adapter(model).readSettings())
                 .extracting(Setting::getName)
                 .containsExactly("", "app.conf", "conf.d", "conf.d/secret", "enabled");
         assertThat(house.resolve("enabled")).isSymbolicLink().hasContent("pin");
@@ -60,7 +60,7 @@ class FolderSettingsAdapterTest {
     @Test
     void aThiefsSettingsLeadNowhereElseAndChangeNothing() throws IOException {
         Path house = folder("house");
-        List<Setting> before = adapter(house).read();
+        List<Setting> before = adapter(house).readSettings();
         Setting top = before.getFirst();
         Setting file = before.getLast();
         Setting link =
@@ -80,14 +80,15 @@ class FolderSettingsAdapterTest {
                         List.of(top, file.toBuilder().setUser("nobody-here").build()),
                         List.of(named(link, "")),
                         List.<Setting>of())) {
-            assertThatThrownBy(() -> adapter(house).write(wrong)).isInstanceOf(IOException.class);
-            assertThat(adapter(house).read()).isEqualTo(before);
+            assertThatThrownBy(() -> adapter(house).writeSettings(wrong))
+                    .isInstanceOf(IOException.class);
+            assertThat(adapter(house).readSettings()).isEqualTo(before);
         }
         assertThat(temp.toFile().list()).containsExactly("house");
         assertThat(temp.resolve("house").toFile().list()).containsExactly("app");
 
         adapter(house)
-                .write(
+                .writeSettings(
                         List.of(
                                 top,
                                 file.toBuilder().setMode(06755).build(),
@@ -131,7 +132,7 @@ class FolderSettingsAdapterTest {
         Path lost = temp.resolve("lost");
 
         SettingsAdapterFactory.parse("{\"folder\": \"" + lost + "\", \"tag\": \"t\"}")
-                .write(adapter(folder("model")).read());
+                .writeSettings(adapter(folder("model")).readSettings());
 
         assertThat(lost.resolve("app.conf")).hasContent("conf of model");
     }
@@ -141,7 +142,7 @@ class FolderSettingsAdapterTest {
         Path model = folder("model");
         Files.write(model.resolve("moduli"), new byte[SettingsPieceCodec.MAX_BYTES + 1]);
 
-        assertThatThrownBy(adapter(model)::read).hasMessageContaining("256 KiB");
+        assertThatThrownBy(adapter(model)::readSettings).hasMessageContaining("256 KiB");
     }
 
     @Test

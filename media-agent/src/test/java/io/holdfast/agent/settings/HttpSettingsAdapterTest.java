@@ -72,39 +72,40 @@ class HttpSettingsAdapterTest {
 
     @Test
     void settingsTravelAndTheSerialNumberStays() throws IOException {
-        List<Setting> model = adapter().read();
+        List<Setting> model = adapter().readSettings();
         bodies.put("/heat", "{\"serial\": \"B2\", \"target\": 5}");
 
-        adapter().write(model);
+        adapter().writeSettings(model);
 
         assertThat(adapter().tag()).isEqualTo("Acme 7");
         assertThat(model.toString()).doesNotContain("A1");
         assertThat(Json.parse(bodies.get("/heat")))
                 .isEqualTo(Json.parse("{\"serial\": \"B2\", \"target\": 21.5}"));
-        assertThat(adapter().read()).isEqualTo(model);
+        assertThat(adapter().readSettings()).isEqualTo(model);
     }
 
     @Test
     void refusedLaterAndUnknownStayApart() throws IOException {
         SettingsAdapter adapter = adapter();
-        List<Setting> model = adapter.read();
+        List<Setting> model = adapter.readSettings();
 
         failing.put("PUT /times", 400);
-        assertThatThrownBy(() -> adapter.write(model))
+        assertThatThrownBy(() -> adapter.writeSettings(model))
                 .isInstanceOf(RemoteException.Unknown.class)
                 .hasMessageContaining("1 of 2");
         failing.put("PUT /heat", 400);
-        assertThatThrownBy(() -> adapter.write(model))
+        assertThatThrownBy(() -> adapter.writeSettings(model))
                 .isExactlyInstanceOf(IOException.class)
                 .hasMessageContaining("status 400");
         failing.put("PUT /heat", 500);
-        assertThatThrownBy(() -> adapter.write(model)).isInstanceOf(RemoteException.Unknown.class);
+        assertThatThrownBy(() -> adapter.writeSettings(model))
+                .isInstanceOf(RemoteException.Unknown.class);
         failing.put("GET /heat", 302);
-        assertThatThrownBy(adapter::read)
+        assertThatThrownBy(adapter::readSettings)
                 .isExactlyInstanceOf(IOException.class)
                 .hasMessageContaining("status 302");
         failing.put("GET /heat", 503);
-        assertThatThrownBy(adapter::read).isInstanceOf(RemoteException.Unavailable.class);
+        assertThatThrownBy(adapter::readSettings).isInstanceOf(RemoteException.Unavailable.class);
         device.stop(0);
         assertThatThrownBy(adapter::tag).isInstanceOf(RemoteException.Unavailable.class);
     }
@@ -112,11 +113,11 @@ class HttpSettingsAdapterTest {
     @Test
     void aPieceChoosesNoUrlAndADeviceFillsNoMemory() throws IOException {
         Map<String, String> before = Map.copyOf(bodies);
-        List<Setting> model = adapter().read();
+        List<Setting> model = adapter().readSettings();
 
         assertThatThrownBy(() ->
                         adapter()
-                                .write(
+                                .writeSettings(
                                         List.of(
                                                 model.getFirst(),
                                                 model.getLast().toBuilder()
@@ -125,6 +126,6 @@ class HttpSettingsAdapterTest {
                 .hasMessageContaining("other settings");
         assertThat(bodies).isEqualTo(before);
         bodies.put("/heat", "x".repeat(2 * SettingsPieceCodec.MAX_BYTES));
-        assertThatThrownBy(adapter()::read).hasMessageContaining("256 KiB");
+        assertThatThrownBy(adapter()::readSettings).hasMessageContaining("256 KiB");
     }
 }

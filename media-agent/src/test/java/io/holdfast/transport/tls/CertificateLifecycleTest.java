@@ -193,7 +193,9 @@ class CertificateLifecycleTest {
         assertThat(renewed.get(0).getSubjectAlternativeNames().toString()).contains("127.0.0.1");
         ManagedChannel again =
                 GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", host.port()), node, Set.of(PeerIdentity.AGENT));
+                        Endpoint.of("127.0.0.1", host.port()),
+                        node,
+                        Set.of(PeerIdentity.AGENT_ROLE));
         open.add(again::shutdownNow);
         assertThat(
                         CertificatesGrpc.newBlockingStub(again)

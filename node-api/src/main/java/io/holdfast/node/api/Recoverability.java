@@ -87,7 +87,7 @@ public record Recoverability(List<String> parts) {
     }
 
     private static String formatDay(Moment at, ZonedDateTime now, Dates dates) {
-        LocalDate day = zoned(at, now).toLocalDate();
+        LocalDate day = toZonedTime(at, now).toLocalDate();
         if (day.equals(now.toLocalDate())) {
             return "today";
         }
@@ -98,10 +98,10 @@ public record Recoverability(List<String> parts) {
     }
 
     private static String format(String pattern, Moment at, ZonedDateTime now) {
-        return DateTimeFormatter.ofPattern(pattern, Locale.ENGLISH).format(zoned(at, now));
+        return DateTimeFormatter.ofPattern(pattern, Locale.ENGLISH).format(toZonedTime(at, now));
     }
 
-    private static ZonedDateTime zoned(Moment at, ZonedDateTime now) {
+    private static ZonedDateTime toZonedTime(Moment at, ZonedDateTime now) {
         return at.toInstant().atZone(now.getZone());
     }
 

@@ -40,7 +40,8 @@ import java.util.concurrent.locks.LockSupport;
 /** The read-only gRPC service Pool, which a member offers to other members and the leader. Pins nothing. Thread-safe. */
 public final class PoolService extends PoolGrpc.PoolImplBase {
     /** The peer roles that may call this service. */
-    public static final Set<String> ROLES = Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE);
+    public static final Set<String> ROLES =
+            Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE);
 
     private static final long READY_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 

@@ -378,7 +378,8 @@ public final class RaftHost implements AutoCloseable {
         ByteString bytes = new CommandEntry(operation, epoch, 0, command).toBytes();
         Message message = Message.valueOf(ClusterStateMachine.toRatis(bytes));
         return CompletableFuture.supplyAsync(
-                () -> unchecked(() -> leaderOperations.write(lineage, message)), ratis.executor());
+                () -> callUnchecked(() -> leaderOperations.write(lineage, message)),
+                ratis.executor());
     }
 
     /** The locally applied state, possibly stale. @throws SubmitException.Unavailable when not open */
@@ -424,7 +425,7 @@ public final class RaftHost implements AutoCloseable {
     public CompletableFuture<ClusterState> readLinearizable(UUID lineage) {
         return CompletableFuture.supplyAsync(
                 () ->
-                        unchecked(() -> {
+                        callUnchecked(() -> {
                             leaderOperations.readBarrier(lineage);
                             return state(lineage);
                         }),
@@ -600,7 +601,7 @@ public final class RaftHost implements AutoCloseable {
         T run() throws IOException;
     }
 
-    private static <T> T unchecked(Call<T> call) {
+    private static <T> T callUnchecked(Call<T> call) {
         try {
             return call.run();
         } catch (IOException e) {

@@ -48,7 +48,7 @@ public final class RemoteRepairSource implements FrameRepairer.RemoteStore {
     @Override
     public void read(List<ChunkId> ids, FrameRepairer.Sink sink) throws IOException {
         PeerIdentity caller = PeerIdentity.CURRENT.get();
-        if (caller == null || !caller.role().equals(PeerIdentity.AGENT)) {
+        if (caller == null || !caller.role().equals(PeerIdentity.AGENT_ROLE)) {
             readInSession(ids, sink);
             return;
         }

@@ -43,7 +43,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * {@code holdfast.site.v1.Site} over a {@link SiteRpcHandler}. Serve it to the role {@code node} only:
- * {@code GrpcServerHost.builder(tls).service(service, Set.of(PeerIdentity.NODE))}.
+ * {@code GrpcServerHost.builder(tls).service(service, Set.of(PeerIdentity.NODE_ROLE))}.
  */
 public final class SiteRpcService extends SiteGrpc.SiteImplBase {
     private static final long READY_POLL_NANOS = 1_000_000;

@@ -217,12 +217,12 @@ public final class AuditChain {
         }
         return new AuditChain(
                 p.getSize(),
-                numbered(p.getLinesList(), dropped + 1),
-                numbered(p.getSealsList(), 0),
+                indexByNumber(p.getLinesList(), dropped + 1),
+                indexByNumber(p.getSealsList(), 0),
                 PersistentMap.copyOf(serialsBySource));
     }
 
-    private static PersistentMap<Long, String> numbered(List<String> texts, long first) {
+    private static PersistentMap<Long, String> indexByNumber(List<String> texts, long first) {
         SortedMap<Long, String> map = new TreeMap<>();
         texts.forEach(text -> map.put(first + map.size(), text));
         return PersistentMap.copyOf(map);

@@ -131,7 +131,7 @@ class PoolCompromisedClientTest {
     /** A catalog asks this of each row in turn, and a manifest can take minutes to walk. */
     @Test
     void whetherAPieceIsKeptIsAnsweredWithoutAWalk() throws IOException {
-        StorageTarget leader = pool.client(PeerIdentity.NODE, "l1", pool.record.map());
+        StorageTarget leader = pool.client(PeerIdentity.NODE_ROLE, "l1", pool.record.map());
         assertThat(leader.hasCommitted(UUID.randomUUID(), header)).isFalse();
         pool.backUp(guess);
         AtomicInteger reads = new AtomicInteger();
@@ -355,7 +355,7 @@ class PoolCompromisedClientTest {
         for (String member : List.of("a", "b", "c")) {
             StorageTarget storage =
                     pool.client(
-                            PeerIdentity.AGENT,
+                            PeerIdentity.AGENT_ROLE,
                             piece.record().client().toString(),
                             pool.at(member).address());
             for (Purpose purpose : tickets.keySet()) {

@@ -66,7 +66,7 @@ class PoolFreeSpaceTest {
 
     private ChunkId withoutB(TestFrames.Piece piece) throws IOException {
         PoolMap alone = PoolMap.of(9, List.of(pool.at("a").address()), PoolMap.RENDEZVOUS);
-        PoolClient sender = pool.client(PeerIdentity.STORAGE, "d1", alone);
+        PoolClient sender = pool.client(PeerIdentity.STORAGE_ROLE, "d1", alone);
         try (TestPool.Job job =
                 new TestPool.Job(sender, sender.openReplicationSession(UUID.randomUUID()))) {
             job.send(piece.below());
@@ -287,7 +287,7 @@ class PoolFreeSpaceTest {
                 new FrameShipper(
                         far,
                         "pool",
-                        pool.client(PeerIdentity.STORAGE, "d1", pool.record.map()),
+                        pool.client(PeerIdentity.STORAGE_ROLE, "d1", pool.record.map()),
                         () -> TestPool.ONE,
                         Files.createDirectories(folder.resolve("cursor")),
                         ShipOptions.DEFAULT,

@@ -605,7 +605,8 @@ final class PoolSimulation {
         member.busy = true;
         interruptible = disturbed;
         try {
-            GcEffect marked = member.store.mark(order, expired(), EndedJobPieces.NONE).getLast();
+            GcEffect marked =
+                    member.store.runMarkPhase(order, expired(), EndedJobPieces.NONE).getLast();
             Set<ChunkId> before = member.disk();
             var _ =
                     member.store.sweep(

@@ -85,7 +85,7 @@ class PoolTest {
         List<ChunkId> asked = List.of(Frame.id(piece.node()), header);
         assertThat(
                         pool
-                                .client(PeerIdentity.NODE, "l1", pool.record.map())
+                                .client(PeerIdentity.NODE_ROLE, "l1", pool.record.map())
                                 .missingPieces(UUID.randomUUID(), asked)
                                 .stream())
                 .containsExactly(0);
@@ -118,7 +118,7 @@ class PoolTest {
         for (byte[] frame : shareOf(owner.node(), piece.below())) {
             pool.at(owner.node()).store.append(session, frame, 0, frame.length);
         }
-        PoolClient shipper = pool.client(PeerIdentity.STORAGE, "d1", pool.record.map());
+        PoolClient shipper = pool.client(PeerIdentity.STORAGE_ROLE, "d1", pool.record.map());
         try (TestPool.Job job =
                 new TestPool.Job(shipper, shipper.openReplicationSession(session))) {
             assertThat(job.commit(piece)).containsExactly(node);
@@ -185,7 +185,7 @@ class PoolTest {
                         PoolMap.RENDEZVOUS);
         pool.at("d").stale =
                 new PoolResource(pool.record.storage(), made, Optional.empty(), List.of());
-        PoolClient shipper = pool.client(PeerIdentity.STORAGE, "d", made);
+        PoolClient shipper = pool.client(PeerIdentity.STORAGE_ROLE, "d", made);
         try (TestPool.Job job =
                 new TestPool.Job(shipper, shipper.openReplicationSession(UUID.randomUUID()))) {
             job.send(piece.below());
@@ -233,7 +233,7 @@ class PoolTest {
     @Test
     void aStandInKeepsAChunkUntilItsOwnerHasIt() throws IOException {
         PoolMap without = PoolMap.of(9, List.of(pool.at("a").address()), PoolMap.RENDEZVOUS);
-        PoolClient shipper = pool.client(PeerIdentity.STORAGE, "d1", without);
+        PoolClient shipper = pool.client(PeerIdentity.STORAGE_ROLE, "d1", without);
         try (TestPool.Job job =
                 new TestPool.Job(shipper, shipper.openReplicationSession(UUID.randomUUID()))) {
             job.send(piece.below());

@@ -105,7 +105,7 @@ final class SimMember implements StorageClusterStateView, PoolAssignment {
     private static TlsMaterial identity(String name) {
         try {
             return TlsMaterial.of(
-                    ISSUER.enrol(PeerIdentity.STORAGE, name, YEAR, List.of()),
+                    ISSUER.enrol(PeerIdentity.STORAGE_ROLE, name, YEAR, List.of()),
                     InstantSource.system());
         } catch (CertificateException e) {
             throw new AssertionError(e);
@@ -167,7 +167,7 @@ final class SimMember implements StorageClusterStateView, PoolAssignment {
                                         PeerIdentity who =
                                                 new PeerIdentity(
                                                         CLUSTER,
-                                                        PeerIdentity.STORAGE,
+                                                        PeerIdentity.STORAGE_ROLE,
                                                         headers.get(WHO));
                                         return Contexts.interceptCall(
                                                 Context.current()

@@ -172,7 +172,7 @@ final class TestPool implements AutoCloseable {
         }
 
         void start() throws IOException {
-            TlsMaterial tls = identity(PeerIdentity.STORAGE, node);
+            TlsMaterial tls = identity(PeerIdentity.STORAGE_ROLE, node);
             Path promise = folder.resolve(node + ".epoch");
             EpochGuard guard =
                     Files.exists(promise)
@@ -195,7 +195,7 @@ final class TestPool implements AutoCloseable {
                             other -> {
                                 beforeDial.run();
                                 return new PoolMemberClient(
-                                        channel(PeerIdentity.STORAGE, node, other), CONTEXTS);
+                                        channel(PeerIdentity.STORAGE_ROLE, node, other), CONTEXTS);
                             },
                             TestPool.this::fromOtherSite,
                             service::writerCount,
@@ -292,7 +292,7 @@ final class TestPool implements AutoCloseable {
 
         @Override
         public StorageClient clientFor(PoolMap.Member other) {
-            return client(PeerIdentity.STORAGE, node, other);
+            return client(PeerIdentity.STORAGE_ROLE, node, other);
         }
 
         @Override
@@ -389,7 +389,7 @@ final class TestPool implements AutoCloseable {
             // the first.
             long now = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
             GcEffect marked =
-                    store.mark(
+                    store.runMarkPhase(
                                     new GcEvent.Order(ONE, now, now, 0),
                                     Set.copyOf(expired),
                                     EndedJobPieces.NONE)
@@ -432,7 +432,7 @@ final class TestPool implements AutoCloseable {
 
     private Channel channel(String role, String id, PoolMap.Member to) {
         return channels.computeIfAbsent(role + id, _ -> new ChannelCache(identity(role, id)))
-                .channel(to.endpoint(), PeerIdentity.STORAGE, to.node());
+                .channel(to.endpoint(), PeerIdentity.STORAGE_ROLE, to.node());
     }
 
     StorageClient client(String role, String id, PoolMap.Member to) {
@@ -446,7 +446,7 @@ final class TestPool implements AutoCloseable {
                 member ->
                         new StorageClient(
                                 ClientInterceptors.intercept(
-                                        channel(PeerIdentity.STORAGE, "d1", member), between),
+                                        channel(PeerIdentity.STORAGE_ROLE, "d1", member), between),
                                 CONTEXTS,
                                 StorageClient.Options.DEFAULT));
     }
@@ -616,7 +616,7 @@ final class TestPool implements AutoCloseable {
                         .setEndMicros(JobTickets.expiryMicros(InstantSource.system()))
                         .setPool(map.print())
                         .build(),
-                identity(PeerIdentity.NODE, "l1"));
+                identity(PeerIdentity.NODE_ROLE, "l1"));
     }
 
     private Job open(TestFrames.Piece piece, Purpose purpose, TicketBody.Builder body)
@@ -631,7 +631,7 @@ final class TestPool implements AutoCloseable {
                         map,
                         member ->
                                 client(
-                                        PeerIdentity.AGENT,
+                                        PeerIdentity.AGENT_ROLE,
                                         client.toString(),
                                         leftOut.contains(member.node())
                                                 ? new PoolMap.Member(member.node(), NOWHERE)
@@ -679,7 +679,7 @@ final class TestPool implements AutoCloseable {
 
     /** What the leader is told when it asks. */
     boolean holds(TestFrames.Piece piece) throws IOException {
-        return client(PeerIdentity.NODE, "l1", record.map())
+        return client(PeerIdentity.NODE_ROLE, "l1", record.map())
                 .holds(UUID.randomUUID(), Frame.id(piece.header()));
     }
 

@@ -78,7 +78,7 @@ final class TestNode implements AutoCloseable {
         this.siteAddress = Endpoint.of(address, freePort(address));
         this.settings = settings;
         this.nodes = nodes;
-        this.tls = tls(PeerIdentity.NODE, id);
+        this.tls = tls(PeerIdentity.NODE_ROLE, id);
         this.channels = new ChannelCache(tls);
         nodes.put(id, this);
     }
@@ -115,7 +115,7 @@ final class TestNode implements AutoCloseable {
                                         .map(leader ->
                                                 channels.channel(
                                                         leader.siteAddress,
-                                                        Set.of(PeerIdentity.NODE))),
+                                                        Set.of(PeerIdentity.NODE_ROLE))),
                         answer -> {});
         host =
                 RaftHost.start(
@@ -150,7 +150,7 @@ final class TestNode implements AutoCloseable {
                                         siteAddress.host(), siteAddress.requirePort()))
                         .service(
                                 new SiteRpcService(handler, incarnation, (_, _, _) -> {}),
-                                Set.of(PeerIdentity.NODE))
+                                Set.of(PeerIdentity.NODE_ROLE))
                         .start();
         running = true;
         return this;
@@ -163,7 +163,7 @@ final class TestNode implements AutoCloseable {
     /** Asks another node. */
     SiteRpcClient ask(TestNode other) {
         return new SiteRpcClient(
-                channels.channel(other.siteAddress, Set.of(PeerIdentity.NODE)),
+                channels.channel(other.siteAddress, Set.of(PeerIdentity.NODE_ROLE)),
                 Duration.ofSeconds(10));
     }
 

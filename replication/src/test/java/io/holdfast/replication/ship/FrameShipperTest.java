@@ -106,8 +106,8 @@ class FrameShipperTest {
         channel =
                 GrpcTls.channel(
                         Endpoint.of("127.0.0.1", host.port()),
-                        member(PeerIdentity.NODE, "l1"),
-                        Set.of(PeerIdentity.STORAGE));
+                        member(PeerIdentity.NODE_ROLE, "l1"),
+                        Set.of(PeerIdentity.STORAGE_ROLE));
         open.add(channel::shutdownNow);
     }
 
@@ -116,13 +116,13 @@ class FrameShipperTest {
                 new StorageService(
                         store,
                         peerGuard,
-                        member(PeerIdentity.STORAGE, "d1"),
+                        member(PeerIdentity.STORAGE_ROLE, "d1"),
                         Set::of,
                         StorageLimits.DEFAULT,
                         (_, _, _) -> {});
         open.add(service);
         GrpcServerHost started =
-                GrpcServerHost.builder(member(PeerIdentity.STORAGE, "d1"))
+                GrpcServerHost.builder(member(PeerIdentity.STORAGE_ROLE, "d1"))
                         .listen(new InetSocketAddress("127.0.0.1", port))
                         .service(service, StorageService.ROLES)
                         .start();
@@ -363,7 +363,7 @@ class FrameShipperTest {
                 new StorageService(
                         peer,
                         peerGuard,
-                        member(PeerIdentity.STORAGE, "d1"),
+                        member(PeerIdentity.STORAGE_ROLE, "d1"),
                         Set::of,
                         new StorageLimits(
                                 16,
@@ -381,7 +381,7 @@ class FrameShipperTest {
         int port = host.port();
         host.abort();
         host =
-                GrpcServerHost.builder(member(PeerIdentity.STORAGE, "d1"))
+                GrpcServerHost.builder(member(PeerIdentity.STORAGE_ROLE, "d1"))
                         .listen(new InetSocketAddress("127.0.0.1", port))
                         .service(few, StorageService.ROLES)
                         .start();
@@ -601,7 +601,7 @@ class FrameShipperTest {
         long moved = shipper.status().framesMoved();
         Set<UUID> before = to.gcStatus().state().sessions();
         assertThat(before).isNotEmpty();
-        assertThat(to.mark(order(), Set.of(header), EndedJobPieces.NONE).getLast())
+        assertThat(to.runMarkPhase(order(), Set.of(header), EndedJobPieces.NONE).getLast())
                 .isInstanceOf(GcEffect.Fossilise.class);
         await(
                 "another session",
@@ -609,7 +609,7 @@ class FrameShipperTest {
         await(
                 "the sweep",
                 () -> {
-                    to.mark(order(), Set.of(header), EndedJobPieces.NONE);
+                    to.runMarkPhase(order(), Set.of(header), EndedJobPieces.NONE);
                     return to.sweep(order(), GcEvent.SyncState.unfrozen("STANDBY")).getLast()
                             instanceof GcEffect.Delete;
                 });

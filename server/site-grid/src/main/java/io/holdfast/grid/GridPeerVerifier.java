@@ -80,7 +80,7 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
     private void admit(X509Certificate[] chain, @Nullable Socket socket)
             throws CertificateException {
         PeerIdentity claimed = tls.verifyPeer(List.of(chain));
-        if (!claimed.role().equals(PeerIdentity.STORAGE)) {
+        if (!claimed.role().equals(PeerIdentity.STORAGE_ROLE)) {
             String message =
                     "Refused a certificate of role " + claimed.role() + " at a pool's port";
             if (socket != null) {

@@ -79,7 +79,7 @@ class IgniteGridTest {
     }
 
     private ComputeGrid start(String name, Map<String, String> hosts) throws Exception {
-        return start(identity(PeerIdentity.STORAGE, name), hosts);
+        return start(identity(PeerIdentity.STORAGE_ROLE, name), hosts);
     }
 
     private ComputeGrid start(TlsMaterial tls, Map<String, String> hosts) throws Exception {
@@ -200,7 +200,7 @@ class IgniteGridTest {
 
     @Test
     void aRevokedMemberLosesItsConnectionsAndTheOthersGoOn() throws Exception {
-        TlsMaterial own = identity(PeerIdentity.STORAGE, "a");
+        TlsMaterial own = identity(PeerIdentity.STORAGE_ROLE, "a");
         ComputeGrid a = start(own, TWO);
         ComputeGrid b = start("b", TWO);
         awaitAnswer(b, "a");

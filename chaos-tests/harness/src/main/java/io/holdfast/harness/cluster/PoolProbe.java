@@ -68,7 +68,7 @@ public final class PoolProbe implements AutoCloseable {
 
     private ManagedChannel channel(String member) {
         ManagedChannel channel =
-                channels.channel(cluster.endpoint(member, PORT), PeerIdentity.STORAGE, member);
+                channels.channel(cluster.endpoint(member, PORT), PeerIdentity.STORAGE_ROLE, member);
         channel.resetConnectBackoff();
         return channel;
     }

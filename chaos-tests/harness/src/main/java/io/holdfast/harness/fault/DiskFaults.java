@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 
 /** Faults of a server's disk. */
 record DiskFaults(RunContext context, Targets targets) {
-    private static final String CLIENT = "nemesis";
+    private static final String CLIENT_NAME = "nemesis";
     private static final int BIT_ROT_BACKUP_BYTES = 6 << 20;
     private static final int CANARY_BYTES = 4096;
 
@@ -90,7 +90,7 @@ record DiskFaults(RunContext context, Targets targets) {
         String piece =
                 context.backups()
                         .createProtectedBackup(
-                                CLIENT,
+                                CLIENT_NAME,
                                 BIT_ROT_BACKUP_BYTES,
                                 targets.random().nextLong() ^ System.nanoTime());
         Map<Path, Long> growth = packSizes(node);
@@ -110,7 +110,7 @@ record DiskFaults(RunContext context, Targets targets) {
                             context.backups().verify(false).stores().stream()
                                     .mapToLong(VerificationView.Store::found)
                                     .sum();
-                    context.backups().requireRestores(CLIENT, List.of(piece));
+                    context.backups().requireRestores(CLIENT_NAME, List.of(piece));
                     var _ = context.backups().verify(true);
                     return found > 0 ? "a verification found " + found + " damaged chunks" : "";
                 });

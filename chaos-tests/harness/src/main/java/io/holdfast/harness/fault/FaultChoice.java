@@ -23,7 +23,7 @@ public record FaultChoice(Fault fault, Optional<String> target) {
     }
 
     /** Expands a pool fault into one choice per target, so that a run covers them all. Returns any other fault unchanged. */
-    public List<FaultChoice> expanded() {
+    public List<FaultChoice> expandPerTarget() {
         return fault.needsPool()
                 ? targets().stream().map(one -> new FaultChoice(fault, Optional.of(one))).toList()
                 : List.of(this);

@@ -35,7 +35,8 @@ final class FaultSchedule {
     private boolean allFaultsCovered;
 
     FaultSchedule(List<FaultChoice> choices, long seed, int maxDurationSeconds) {
-        this.choices = choices.stream().flatMap(choice -> choice.expanded().stream()).toList();
+        this.choices =
+                choices.stream().flatMap(choice -> choice.expandPerTarget().stream()).toList();
         this.random = new SplittableRandom(seed);
         this.maxDurationSeconds = maxDurationSeconds;
     }

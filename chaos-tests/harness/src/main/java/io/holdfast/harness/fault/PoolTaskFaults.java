@@ -29,7 +29,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * task; a partition, if its first status afterwards does. One instance serves one run.
  */
 final class PoolTaskFaults {
-    private static final String CLIENT = "nemesis";
+    private static final String CLIENT_NAME = "nemesis";
     private static final int MAX_ATTEMPTS = 4;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
     private static final Duration COMPLETION_TIMEOUT = Duration.ofMinutes(8);
@@ -58,7 +58,7 @@ final class PoolTaskFaults {
             ballastBackups.add(
                     context.backups()
                             .createProtectedBackup(
-                                    CLIENT,
+                                    CLIENT_NAME,
                                     BALLAST_BYTES,
                                     targets.random().nextLong() ^ System.nanoTime()));
         }
@@ -224,7 +224,7 @@ final class PoolTaskFaults {
             throws InterruptedException {
         context.history()
                 .invoke(
-                        CLIENT,
+                        CLIENT_NAME,
                         OperationType.POOL_TASK,
                         victim,
                         Map.of("fault", Names.of(fault), "task", kind, "hit", hit))
@@ -236,7 +236,8 @@ final class PoolTaskFaults {
                             awaitStoresIntact();
                             Await.require(
                                     context.backups()
-                                            .requireRestores(CLIENT, ballastBackups.subList(0, 1)),
+                                            .requireRestores(
+                                                    CLIENT_NAME, ballastBackups.subList(0, 1)),
                                     "a backup from before the fault was not restored");
                             return Map.of();
                         });

@@ -66,7 +66,8 @@ final class CatalogReader implements Generator {
     private Operation read(Site site, boolean isFinal) throws InterruptedException {
         String node = context.machines().servers(site).getFirst();
         var channel =
-                channels.channel(context.cluster().endpoint(node, PORT), PeerIdentity.NODE, node);
+                channels.channel(
+                        context.cluster().endpoint(node, PORT), PeerIdentity.NODE_ROLE, node);
         channel.resetConnectBackoff();
         Epoch epoch =
                 Epoch.parse(

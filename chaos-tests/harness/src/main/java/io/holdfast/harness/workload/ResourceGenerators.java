@@ -44,12 +44,12 @@ final class ResourceGenerators {
                 (client, node, random) -> {
                     String key = "register-" + weightedWriteCount.get() / WRITES_PER_KEY;
                     if (random.nextBoolean()) {
-                        write(client, node, key, nextValue(), ResourceClient.ANY_VERSION);
+                        writeResource(client, node, key, nextValue(), ResourceClient.ANY_VERSION);
                         return;
                     }
                     Operation read = resources.read(client, node, key);
                     if (read.isOk()) {
-                        write(client, node, key, nextValue(), read.number("version"));
+                        writeResource(client, node, key, nextValue(), read.number("version"));
                     }
                 });
     }
@@ -64,7 +64,7 @@ final class ResourceGenerators {
                     String key = "list-" + weightedWriteCount.get() / WRITES_PER_KEY;
                     Operation read = resources.read(client, node, key);
                     if (read.isOk()) {
-                        write(
+                        writeResource(
                                 client,
                                 node,
                                 key,
@@ -82,7 +82,7 @@ final class ResourceGenerators {
                 2,
                 (client, node, random) -> {
                     String key = "edit-" + (weightedWriteCount.get() / 3 + random.nextInt(4));
-                    write(
+                    writeResource(
                             client,
                             node,
                             key,
@@ -111,7 +111,7 @@ final class ResourceGenerators {
         return Long.toString(lastValue.incrementAndGet());
     }
 
-    private void write(String client, String node, String key, String value, long expected)
+    private void writeResource(String client, String node, String key, String value, long expected)
             throws InterruptedException {
         Outcome outcome = resources.write(client, node, key, value, expected).outcome();
         weightedWriteCount.addAndGet(

@@ -118,18 +118,18 @@ final class StaleOrderGenerator implements Generator {
             case OPEN_SESSION -> {
                 StorageClient storage =
                         new StorageClient(
-                                channel(node, storagePort, PeerIdentity.STORAGE),
+                                channel(node, storagePort, PeerIdentity.STORAGE_ROLE),
                                 contexts,
                                 StorageClient.Options.DEFAULT);
                 storage.closeSession(storage.openReplicationSession(UUID.randomUUID()));
             }
             case END_JOBS ->
-                    new GcClient(channel(node, storagePort, PeerIdentity.STORAGE), contexts)
+                    new GcClient(channel(node, storagePort, PeerIdentity.STORAGE_ROLE), contexts)
                             .endJobs(List.of(UUID.randomUUID()));
             case SWEEP_CATALOG -> {
                 var _ =
                         new CatalogClient(
-                                        channel(node, CatalogReader.PORT, PeerIdentity.NODE),
+                                        channel(node, CatalogReader.PORT, PeerIdentity.NODE_ROLE),
                                         contexts)
                                 .sweep(List.of(), 0, Optional.empty());
             }

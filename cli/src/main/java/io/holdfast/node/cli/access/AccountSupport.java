@@ -163,7 +163,7 @@ public final class AccountSupport {
     }
 
     private static String subject(String name) {
-        return PeerIdentity.OPERATOR + "/" + name;
+        return PeerIdentity.OPERATOR_ROLE + "/" + name;
     }
 
     /** Generates a key pair and issues its certificate. */
@@ -173,7 +173,7 @@ public final class AccountSupport {
         KeyPair pair = EcKeys.generate(new SecureRandom());
         List<X509Certificate> chain =
                 issuer.issue(
-                        PeerIdentity.OPERATOR,
+                        PeerIdentity.OPERATOR_ROLE,
                         name,
                         pair.getPublic(),
                         validityStart(name, old),
@@ -218,7 +218,7 @@ public final class AccountSupport {
         return withChain(
                 old,
                 issuer.issue(
-                        PeerIdentity.OPERATOR,
+                        PeerIdentity.OPERATOR_ROLE,
                         old.name(),
                         leaf.getPublicKey(),
                         validityStart(old.name(), Optional.of(old)),
@@ -235,7 +235,7 @@ public final class AccountSupport {
     List<String> renew(CertificateAuthority issuer, Duration validity) throws CertificateException {
         List<String> renewed = new ArrayList<>();
         for (AccountView user : users()) {
-            if (!UserAccount.REVOKED.equals(user.problem())
+            if (!UserAccount.PROBLEM_REVOKED.equals(user.problem())
                     && !user.name().startsWith(UserAccount.TOKEN_NAME_PREFIX)) {
                 var _ =
                         put(
@@ -340,7 +340,7 @@ public final class AccountSupport {
                     "You are " + account.name() + ", and cannot remove your own account.",
                     "Ask another administrator.");
         }
-        if (!UserAccount.REVOKED.equals(account.problem())) {
+        if (!UserAccount.PROBLEM_REVOKED.equals(account.problem())) {
             var _ = RevokeSupport.revoke(cluster, List.of(subject(account.name())), reason);
         }
         return cluster.write(api -> api.deleteAccount(account.id()));

@@ -71,7 +71,7 @@ public record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority m
                         nodes),
                 TlsMaterial.of(
                         memberCa.enrol(
-                                PeerIdentity.OPERATOR, name, CERTIFICATE_VALIDITY, List.of()),
+                                PeerIdentity.OPERATOR_ROLE, name, CERTIFICATE_VALIDITY, List.of()),
                         InstantSource.system()),
                 notes);
     }

@@ -111,7 +111,7 @@ public final class OperatorCommand {
             OperatorContext context = cluster.context();
             Optional<ResourceView> before = cluster.findResource(Resource.Type.OPERATOR, name);
             RevocationLookup revocations = RevokeSupport.fetchRevocations(cluster);
-            String subject = PeerIdentity.OPERATOR + "/" + name;
+            String subject = PeerIdentity.OPERATOR_ROLE + "/" + name;
             InvitationIssuer invitations = new InvitationIssuer(cluster, validity);
             if (before.isPresent()
                     && revocations.revokedUntil(subject).isEmpty()
@@ -139,7 +139,7 @@ public final class OperatorCommand {
             }
             MemberCredentials credentials =
                     issuer.enrol(
-                            PeerIdentity.OPERATOR,
+                            PeerIdentity.OPERATOR_ROLE,
                             name,
                             revocations.earliestNotBefore(
                                     subject,
@@ -191,7 +191,7 @@ public final class OperatorCommand {
                     cluster,
                     output,
                     confirmation,
-                    List.of(PeerIdentity.OPERATOR + "/" + name),
+                    List.of(PeerIdentity.OPERATOR_ROLE + "/" + name),
                     "Operator " + name,
                     "holdfast operator add " + name);
         }
@@ -209,7 +209,7 @@ public final class OperatorCommand {
         public int run(ClusterClient cluster, CommandOutput output) {
             List<CertificateView> operators =
                     cluster.read(api -> api.certificates()).stream()
-                            .filter(c -> c.identity().startsWith(PeerIdentity.OPERATOR + "/"))
+                            .filter(c -> c.identity().startsWith(PeerIdentity.OPERATOR_ROLE + "/"))
                             .toList();
             Map<String, String> rights = new HashMap<>();
             cluster.resources(Resource.Type.OPERATOR)

@@ -89,11 +89,12 @@ final class OperatorRecoverCommand implements Callable<Integer> {
     private void recover(
             EmergencyAccess access, ClusterClient cluster, char[] passphrase, CommandOutput output)
             throws IOException {
-        Instant begin = RevokeSupport.validityStart(cluster, PeerIdentity.OPERATOR + "/" + name);
+        Instant begin =
+                RevokeSupport.validityStart(cluster, PeerIdentity.OPERATOR_ROLE + "/" + name);
         MemberCredentials temporary =
                 access.memberCa()
                         .enrol(
-                                PeerIdentity.OPERATOR,
+                                PeerIdentity.OPERATOR_ROLE,
                                 name,
                                 begin,
                                 UNREGISTERED_VALIDITY,
@@ -115,7 +116,7 @@ final class OperatorRecoverCommand implements Callable<Integer> {
         MemberCredentials full =
                 access.memberCa()
                         .enrol(
-                                PeerIdentity.OPERATOR,
+                                PeerIdentity.OPERATOR_ROLE,
                                 name,
                                 begin,
                                 ClusterFolderCreator.MEMBER_VALIDITY,

@@ -297,7 +297,7 @@ public final class OwnerCommand {
                 @Nullable CertificateAuthority issuer)
                 throws CertificateException {
             String signer = OwnerPermitCrypto.SIGNER_ID_PREFIX + owner.id();
-            String subject = PeerIdentity.OPERATOR + "/" + signer;
+            String subject = PeerIdentity.OPERATOR_ROLE + "/" + signer;
             Map<UUID, List<PublicKey>> keys =
                     clients.stream().collect(Collectors.toMap(Resource::id, AgentPublicKey::all));
             if (OwnerPermitCrypto.exceeds(OwnerPermitCrypto.of(owner.toResource()), keys)) {
@@ -313,7 +313,7 @@ public final class OwnerCommand {
                 // The key is thrown away: it signs nothing else.
                 MemberCredentials key =
                         issuer.enrol(
-                                PeerIdentity.OPERATOR,
+                                PeerIdentity.OPERATOR_ROLE,
                                 signer,
                                 begin,
                                 ClusterFolderCreator.MEMBER_VALIDITY,

@@ -168,10 +168,10 @@ public final class PortalCommand implements Callable<Integer> {
                     caOptions
                             .open(cluster)
                             .enrol(
-                                    PeerIdentity.PORTAL,
+                                    PeerIdentity.PORTAL_ROLE,
                                     name,
                                     RevokeSupport.validityStart(
-                                            cluster, PeerIdentity.PORTAL + "/" + name),
+                                            cluster, PeerIdentity.PORTAL_ROLE + "/" + name),
                                     ClusterFolderCreator.MEMBER_VALIDITY,
                                     List.of(at.host()));
             Map<String, String> info =
@@ -261,7 +261,7 @@ public final class PortalCommand implements Callable<Integer> {
             var _ =
                     RevokeSupport.revoke(
                             cluster,
-                            List.of(PeerIdentity.PORTAL + "/" + name),
+                            List.of(PeerIdentity.PORTAL_ROLE + "/" + name),
                             confirmation.reason());
             output.printSaved(
                     cluster.write(api -> api.deleteResource(portal.id())),

@@ -189,7 +189,7 @@ final class BackupReader implements Closeable {
     }
 
     private static EntryView toEntryView(ListEntry entry) {
-        if (entry.getType().equals(PieceListingJob.CLOSED)) {
+        if (entry.getType().equals(PieceListingJob.CLOSED_FOLDERS_TYPE)) {
             return EntryView.closed(entry.getSize());
         }
         return new EntryView(

@@ -474,7 +474,7 @@ public final class ClientCommand {
                     cluster,
                     output,
                     confirmation,
-                    List.of(PeerIdentity.AGENT + "/" + client.id()),
+                    List.of(PeerIdentity.AGENT_ROLE + "/" + client.id()),
                     "Client " + client.name(),
                     "holdfast client enrol " + client.name());
         }

@@ -316,7 +316,7 @@ final class ClientImport {
         printCsv(
                 progress,
                 "invitation,line",
-                lines.stream().map(line -> line.invitation() + "," + quoted(line.line())));
+                lines.stream().map(line -> line.invitation() + "," + quoteCell(line.line())));
         result.join().addAll(lines);
         return saved;
     }
@@ -373,7 +373,7 @@ final class ClientImport {
                         .flatMap(agents -> agents.folders().stream())
                         .map(Path::toString)
                         .toList();
-        printCsv(progress, "folder", folders.stream().map(ClientImport::quoted));
+        printCsv(progress, "folder", folders.stream().map(ClientImport::quoteCell));
         result.agents().addAll(folders);
         return saved;
     }
@@ -390,7 +390,7 @@ final class ClientImport {
         }
     }
 
-    private static String quoted(String cell) {
+    private static String quoteCell(String cell) {
         return '"' + cell.replace("\"", "\"\"") + '"';
     }
 }

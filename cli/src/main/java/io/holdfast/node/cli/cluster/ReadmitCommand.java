@@ -125,18 +125,18 @@ public final class ReadmitCommand extends ApiCommand {
         for (ClusterClient.NodeHealth one : nodes) {
             String id = one.node().id();
             if (id.equals(config.node())) {
-                if (one.answered()) {
+                if (one.hasAnswered()) {
                     throw refusal(config, "it is running", "Stop it first.");
                 }
             } else if (one.node().site() == config.site()) {
                 unknown.remove(id);
-                if (one.answered() && lostNodes.contains(id)) {
+                if (one.hasAnswered() && lostNodes.contains(id)) {
                     throw refusal(
                             config,
                             "node " + id + " answers, and --lost says that its disk is lost",
                             "Omit --lost " + id + ".");
                 }
-                if (!one.answered() && !lostNodes.contains(id)) {
+                if (!one.hasAnswered() && !lostNodes.contains(id)) {
                     throw refusal(
                             config,
                             "node %s of its site does not answer, and may have counted the lost vote in a failover"

@@ -51,7 +51,7 @@ final class StorageNodeCommands {
                 names = "--role",
                 paramLabel = "storage",
                 description = "The only one that can be added: a storage node has no vote.")
-        private String role = NodeConfig.STORAGE;
+        private String role = NodeConfig.STORAGE_ROLE;
 
         @Option(
                 names = "--host",
@@ -74,7 +74,7 @@ final class StorageNodeCommands {
         @Override
         public int run(ClusterClient cluster, CommandOutput output)
                 throws IOException, ConfigException {
-            if (!role.equals(NodeConfig.STORAGE)) {
+            if (!role.equals(NodeConfig.STORAGE_ROLE)) {
                 throw CliException.usage(
                         "A node of role %s cannot be added: these nodes form a site's quorum."
                                 .formatted(role),

@@ -109,7 +109,7 @@ public final class SwitchoverCommand extends ApiCommand {
         long began = System.nanoTime();
         while (!nodes.isEmpty()
                 && cluster.rankByHealth(nodes).stream()
-                        .noneMatch(ClusterClient.NodeHealth::answered)) {
+                        .noneMatch(ClusterClient.NodeHealth::hasAnswered)) {
             if (System.nanoTime() - began > MAX_API_WAIT.toNanos()) {
                 output.note(
                         "Site %s is active, but its API does not answer here. See: holdfast status"

@@ -156,7 +156,7 @@ public final class AgentEnroller {
         Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
         Instant since =
                 RevokeSupport.fetchRevocations(cluster)
-                        .earliestNotBefore(PeerIdentity.AGENT + "/" + client.id(), now);
+                        .earliestNotBefore(PeerIdentity.AGENT_ROLE + "/" + client.id(), now);
         AgentFolderCreator.Agents agents =
                 new AgentFolderCreator(
                                 clusterDir == null ? cluster.context().clusterDir() : clusterDir,

@@ -195,7 +195,7 @@ public final class DedupDomainAssigner {
     /** The keys of a client's agents, without revoked ones: their holders must not learn the new secret. */
     public static List<PublicKey> agentPublicKeys(Resource client, RevocationLookup revocations) {
         return Stream.of(Site.values())
-                .flatMap(site -> AgentPublicKey.unrevoked(client, site, revocations).stream())
+                .flatMap(site -> AgentPublicKey.findUnrevoked(client, site, revocations).stream())
                 .map(AgentPublicKey::key)
                 .toList();
     }

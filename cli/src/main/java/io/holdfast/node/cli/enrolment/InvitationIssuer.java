@@ -172,11 +172,11 @@ public final class InvitationIssuer {
             }
             requireNoStorageAt(address.get());
             String name = "client/" + client.name() + "/" + site.word();
-            JoinToken token = createToken(PeerIdentity.AGENT, name);
+            JoinToken token = createToken(PeerIdentity.AGENT_ROLE, name);
             Invitation invitation =
                     createInvitation(
                                     name,
-                                    PeerIdentity.AGENT + "/" + current.id(),
+                                    PeerIdentity.AGENT_ROLE + "/" + current.id(),
                                     token,
                                     AgentJoinCommand.buildPayload(
                                             client.name(),
@@ -272,8 +272,8 @@ public final class InvitationIssuer {
             CertificateAuthority memberCa,
             EscrowedFiles issuer,
             boolean isNew) {
-        String subject = PeerIdentity.NODE + "/" + id;
-        JoinToken token = createToken(PeerIdentity.NODE, subject);
+        String subject = PeerIdentity.NODE_ROLE + "/" + id;
+        JoinToken token = createToken(PeerIdentity.NODE_ROLE, subject);
         List<String> hosts = new ArrayList<>(List.of(host));
         cluster.context().nodes(site).forEach(node -> hosts.add(node.rest().host()));
         Endpoint media =
@@ -305,9 +305,10 @@ public final class InvitationIssuer {
             String name, UUID id, CertificateAuthority memberCa, EscrowedFiles issuer)
             throws IOException {
         OperatorContext context = cluster.context();
-        String subject = new PeerIdentity(context.cluster(), PeerIdentity.OPERATOR, name).subject();
+        String subject =
+                new PeerIdentity(context.cluster(), PeerIdentity.OPERATOR_ROLE, name).subject();
         CertificateAuthority deputy = createDeputyCa(memberCa, IssuerIdentity.Scope.OPERATOR, name);
-        JoinToken token = createToken(PeerIdentity.OPERATOR, subject);
+        JoinToken token = createToken(PeerIdentity.OPERATOR_ROLE, subject);
         Invitation invitation =
                 createInvitation(
                         subject,

@@ -81,7 +81,7 @@ public final class JoinCommand implements Callable<Integer> {
         CommandOutput output = json.output();
         JoinToken token = readToken();
         try {
-            if (token.role().equals(PeerIdentity.AGENT)) {
+            if (token.role().equals(PeerIdentity.AGENT_ROLE)) {
                 AgentJoinCommand.Joined joined =
                         AgentJoinCommand.join(
                                 token,
@@ -91,7 +91,7 @@ public final class JoinCommand implements Callable<Integer> {
                 output.result(joined.toJsonFields(), joined.toDisplayText());
                 return joined.exitCode();
             }
-            boolean isNode = token.role().equals(PeerIdentity.NODE);
+            boolean isNode = token.role().equals(PeerIdentity.NODE_ROLE);
             Path folder = dirOrDefault(isNode ? DEFAULT_SERVER_DIR : CommonOptions.defaultFolder());
             JoinClient client = new JoinClient(token, folder, output::note);
             InvitedMemberFolderCreator join =

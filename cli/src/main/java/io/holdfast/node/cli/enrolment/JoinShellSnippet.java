@@ -30,7 +30,7 @@ public record JoinShellSnippet(
         return "echo '"
                 + token.print()
                 + "' | "
-                + (token.role().equals(PeerIdentity.AGENT)
+                + (token.role().equals(PeerIdentity.AGENT_ROLE)
                         ? "holdfast-agent join"
                         : "holdfast join");
     }

@@ -76,7 +76,7 @@ public final class CommandFormSpec {
     }
 
     /** Returns why each of the other commands is not offered, by command name. */
-    public static Map<String, String> excluded() {
+    public static Map<String, String> exclusionReasons() {
         return Collections.unmodifiableMap(EXCLUSION_REASONS);
     }
 

@@ -109,7 +109,7 @@ final class IssuerRotation {
                 all.stream()
                         .filter(c ->
                                 c.until() == null
-                                        && c.identity().startsWith(PeerIdentity.NODE + "/"))
+                                        && c.identity().startsWith(PeerIdentity.NODE_ROLE + "/"))
                         .map(CertificateView::holder)
                         .toList());
         return all.stream()
@@ -154,8 +154,8 @@ final class IssuerRotation {
         List<String> left =
                 new ArrayList<>(accounts.recertify(memberCa, ClusterFolderCreator.MEMBER_VALIDITY));
         new MethodStatementClient(cluster).renewSignatures();
-        left.addAll(subjects(Resource.Type.OPERATOR, PeerIdentity.OPERATOR));
-        left.addAll(subjects(Resource.Type.PORTAL, PeerIdentity.PORTAL));
+        left.addAll(subjects(Resource.Type.OPERATOR, PeerIdentity.OPERATOR_ROLE));
+        left.addAll(subjects(Resource.Type.PORTAL, PeerIdentity.PORTAL_ROLE));
         left.remove(cluster.identity().identity().subject());
         String why = reason.isEmpty() ? "key rotate" : "key rotate: " + reason;
         // Also revoke them by name, so that listings show them as revoked.

@@ -301,7 +301,7 @@ final class KeyringEditor {
         while (true) {
             List<ClusterClient.NodeHealth> behind =
                     outdatedNodes(cluster, nodes, keyring.keyring());
-            if (behind.stream().noneMatch(ClusterClient.NodeHealth::answered)
+            if (behind.stream().noneMatch(ClusterClient.NodeHealth::hasAnswered)
                     || System.nanoTime() - end > 0) {
                 return nodeIds(behind);
             }

@@ -60,7 +60,7 @@ public final class MethodCommand {
             Reports reports = new Reports(new ArrayList<>(), new ArrayList<>());
             for (ClusterClient.NodeHealth node : repository.packageNodes()) {
                 try {
-                    if (node.answered()) {
+                    if (node.hasAnswered()) {
                         reports.responses.add(node.api().methods(method));
                         continue;
                     }
@@ -358,7 +358,7 @@ public final class MethodCommand {
         private List<Check> pushAtSite(ClusterClient cluster, Site site, String name) {
             ClusterClient.NodeHealth node =
                     cluster.rankByHealth(cluster.context().nodes(site)).getFirst();
-            return node.answered()
+            return node.hasAnswered()
                     ? node.api().pushMethods(new MethodApi.Push(name, method))
                     : List.of(
                             new Check(

@@ -38,7 +38,8 @@ final class MethodEditCommands {
     private static final int INITIAL_ROLLOUT_PERCENT = 5;
 
     /** Every client has these methods built in, so even their first package is an upgrade. */
-    private static final Set<String> BUILT_IN_METHODS = Set.of(PackageManifest.AGENT, Source.FILES);
+    private static final Set<String> BUILT_IN_METHODS =
+            Set.of(PackageManifest.AGENT_PACKAGE, Source.FILES);
 
     private MethodEditCommands() {}
 
@@ -206,7 +207,7 @@ final class MethodEditCommands {
             for (ClusterClient.NodeHealth node : nodes) {
                 String why = "it does not answer";
                 try (CommandOutput.Progress progress = output.progress()) {
-                    if (node.answered() || node.equals(nodes.getFirst())) {
+                    if (node.hasAnswered() || node.equals(nodes.getFirst())) {
                         send(node, path, item, progress);
                         continue;
                     }

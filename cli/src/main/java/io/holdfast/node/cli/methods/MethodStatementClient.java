@@ -116,7 +116,7 @@ public final class MethodStatementClient {
                     ClientResource client = ClientResource.of(view.toResource());
                     return !client.retired()
                             && !client.isDevice()
-                            && (method.equals(PackageManifest.AGENT)
+                            && (method.equals(PackageManifest.AGENT_PACKAGE)
                                     || client.methods().contains(method));
                 })
                 .toList();
@@ -128,7 +128,7 @@ public final class MethodStatementClient {
             throw CliException.usage(
                     percent + " is not a valid percentage.", "Give --percent 1 to 100.");
         }
-        return rollout.staged(
+        return rollout.withStagedVersion(
                 version,
                 percent,
                 clientsUsing(rollout.name()).stream().map(c -> c.id().toString()).toList());

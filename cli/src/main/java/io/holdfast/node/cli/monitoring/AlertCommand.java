@@ -223,7 +223,7 @@ public final class AlertCommand {
                 ClusterClient cluster, CommandOutput output, String alert) throws IOException {
             Map<String, PublicKey> keys = new TreeMap<>();
             for (CertificateView view : cluster.read(api -> api.certificates())) {
-                if (!view.identity().startsWith(PeerIdentity.NODE + "/")) {
+                if (!view.identity().startsWith(PeerIdentity.NODE_ROLE + "/")) {
                     continue;
                 }
                 if (view.chain() == null) {
@@ -237,7 +237,7 @@ public final class AlertCommand {
                 List<X509Certificate> chain = Pem.certificates(view.chain());
                 try {
                     keys.put(
-                            cluster.identity().verifySigner(chain, PeerIdentity.NODE).id(),
+                            cluster.identity().verifySigner(chain, PeerIdentity.NODE_ROLE).id(),
                             chain.getFirst().getPublicKey());
                 } catch (CertificateException e) {
                     throw new IOException(

@@ -177,7 +177,7 @@ final class BucketCommands {
         @Override
         int run(CommandOutput output) throws IOException, ConfigException {
             NodeConfig config = NodeConfig.load(configFile);
-            if (!config.hasRole(NodeConfig.STORAGE)) {
+            if (!config.hasRole(NodeConfig.STORAGE_ROLE)) {
                 throw CliException.usage(
                         "Node " + config.node() + " has no storage.",
                         "Name the node.yml of a node with the role storage.");

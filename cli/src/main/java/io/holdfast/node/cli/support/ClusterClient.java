@@ -128,7 +128,8 @@ public final class ClusterClient implements AutoCloseable {
     public static ClusterClient open(OperatorContext context, Consumer<String> notices)
             throws IOException {
         TlsMaterial tls = TlsMaterial.load(context.identity());
-        if (Set.of(PeerIdentity.AGENT, PeerIdentity.STORAGE).contains(tls.identity().role())) {
+        if (Set.of(PeerIdentity.AGENT_ROLE, PeerIdentity.STORAGE_ROLE)
+                .contains(tls.identity().role())) {
             // A node would close the connection without explanation, and raise an alarm.
             throw CliException.refused(
                     "The certificate in %s has role %s, which cannot run commands; nothing was done."
@@ -167,7 +168,7 @@ public final class ClusterClient implements AutoCloseable {
      */
     public record NodeHealth(
             OperatorContext.Node node, NodeApi api, @Nullable HealthView health, boolean timedOut) {
-        public boolean answered() {
+        public boolean hasAnswered() {
             return health != null;
         }
 
@@ -218,7 +219,7 @@ public final class ClusterClient implements AutoCloseable {
                         answers.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
                 if (answer == null) {
                     if (deadline - began > HEALTH_TIMEOUT.toNanos()
-                            || !needsAll && seen.stream().anyMatch(NodeHealth::answered)) {
+                            || !needsAll && seen.stream().anyMatch(NodeHealth::hasAnswered)) {
                         break;
                     }
                     notices.accept(
@@ -231,7 +232,7 @@ public final class ClusterClient implements AutoCloseable {
                 }
                 NodeHealth one = answer.get();
                 seen.add(one);
-                if (one.answered() && !needsAll) {
+                if (one.hasAnswered() && !needsAll) {
                     Duration grace = one.writable() ? LEADER_GRACE : STANDBY_GRACE;
                     deadline = Math.min(deadline, System.nanoTime() + grace.toNanos());
                 }
@@ -244,7 +245,7 @@ public final class ClusterClient implements AutoCloseable {
         }
         seen.addAll(timedOutNodes(nodes, seen));
         seen.sort(
-                Comparator.comparing(NodeHealth::answered)
+                Comparator.comparing(NodeHealth::hasAnswered)
                         .thenComparingLong(NodeHealth::epoch)
                         .thenComparing(NodeHealth::writable)
                         .reversed());
@@ -448,7 +449,7 @@ public final class ClusterClient implements AutoCloseable {
 
     /** Whether a leader may appear soon: some node answers, and some node is busy, active or changing roles. */
     private static boolean isLeaderExpected(List<NodeHealth> nodes) {
-        return nodes.getFirst().answered()
+        return nodes.getFirst().hasAnswered()
                 && nodes.stream()
                         .anyMatch(n -> {
                             HealthView health = n.health();
@@ -492,7 +493,7 @@ public final class ClusterClient implements AutoCloseable {
                             .formatted(context.name(), site.word()),
                     "Name one with --host, or the other site with --site. A cluster of one site has nowhere to fail over to.");
         }
-        if (!nodes.get(0).answered()) {
+        if (!nodes.get(0).hasAnswered()) {
             if (nodes.get(0).timedOut()) {
                 throw CliException.failed(formatNodes(nodes) + HUNG_MESSAGE, HUNG_ADVICE);
             }
@@ -509,7 +510,7 @@ public final class ClusterClient implements AutoCloseable {
                     "Start it there: %s."
                             .formatted(NodeStartHint.startCommand(nodes.getFirst().node().id())));
         }
-        return nodes.stream().filter(NodeHealth::answered).toList();
+        return nodes.stream().filter(NodeHealth::hasAnswered).toList();
     }
 
     private <T> T tryEachNode(List<NodeHealth> nodes, Function<NodeApi, T> call) {
@@ -544,13 +545,13 @@ public final class ClusterClient implements AutoCloseable {
         if (isActiveSiteUnreachable(best, nodes) && !timedOut.isEmpty()) {
             List<NodeHealth> now =
                     new ArrayList<>(rankByHealth(timedOut.stream().map(NodeHealth::node).toList()));
-            if (now.stream().anyMatch(NodeHealth::answered)) {
+            if (now.stream().anyMatch(NodeHealth::hasAnswered)) {
                 nodes.stream().filter(n -> !n.timedOut()).forEach(now::add);
                 return tryEachNode(now, call);
             }
         }
         if (best.kind() == ApiException.Kind.UNAVAILABLE
-                && nodes.stream().noneMatch(NodeHealth::answered)) {
+                && nodes.stream().noneMatch(NodeHealth::hasAnswered)) {
             if (!timedOut.isEmpty()) {
                 throw new ApiException(
                         best.kind(), formatNodes(timedOut) + HUNG_MESSAGE, HUNG_ADVICE);
@@ -577,7 +578,7 @@ public final class ClusterClient implements AutoCloseable {
                         best.kind(),
                         best.getMessage(),
                         "No node of the active site answers ("
-                                + formatNodes(nodes.stream().filter(n -> !n.answered()).toList())
+                                + formatNodes(nodes.stream().filter(n -> !n.hasAnswered()).toList())
                                 + "): start one, or, when that site is lost: holdfast failover",
                         best.epoch(),
                         best.mode(),

@@ -370,7 +370,7 @@ public final class JobCommandSupport {
         return text.toString();
     }
 
-    private static String capitalized(String word) {
+    private static String capitalize(String word) {
         return word.substring(0, 1).toUpperCase(Locale.ROOT) + word.substring(1);
     }
 
@@ -384,7 +384,7 @@ public final class JobCommandSupport {
     }
 
     private static String title(JobView job) {
-        return capitalized(
+        return capitalize(
                         (isDryRun(job)
                                         ? "dry run of a "
                                         : "full".equals(job.level()) ? "full " : "")

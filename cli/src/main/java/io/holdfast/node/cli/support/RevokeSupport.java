@@ -89,7 +89,7 @@ public final class RevokeSupport {
     /** Whether a client was revoked, and none of its agents has joined since. */
     public static boolean isRevoked(ClusterClient cluster, Resource client) {
         return RevokeSupport.fetchRevocations(cluster)
-                .revokedUntil(PeerIdentity.AGENT + "/" + client.id())
+                .revokedUntil(PeerIdentity.AGENT_ROLE + "/" + client.id())
                 .filter(until -> AgentPublicKey.areAllRevoked(client, until))
                 .isPresent();
     }

@@ -42,13 +42,14 @@ class CommandFormSpecTest {
         List<String> listed =
                 Stream.concat(
                                 CommandFormSpec.all().stream().map(CommandFormSpec::commandName),
-                                CommandFormSpec.excluded().keySet().stream())
+                                CommandFormSpec.exclusionReasons().keySet().stream())
                         .toList();
         assertThat(COMMANDS.keySet().stream().filter(c -> !listed.contains(c)))
                 .as("commands that lack a line in offers.txt")
                 .isEmpty();
         assertThat(listed).doesNotHaveDuplicates().isSubsetOf(COMMANDS.keySet());
-        assertThat(CommandFormSpec.excluded().values()).allMatch(reason -> reason.endsWith("."));
+        assertThat(CommandFormSpec.exclusionReasons().values())
+                .allMatch(reason -> reason.endsWith("."));
         assertThat(
                         CommandFormSpec.all().stream()
                                 .filter(o -> o.permission() == Permission.VIEW)

@@ -42,7 +42,7 @@ final class BoundedFileListing {
         long chars = 0;
         while (found.hasNext()) {
             ListEntry reported = found.next();
-            if (reported.getType().equals(PieceListingJob.CLOSED)) {
+            if (reported.getType().equals(PieceListingJob.CLOSED_FOLDERS_TYPE)) {
                 entries.add(EntryView.closed(AgentReportTruncator.clampCount(reported.getSize())));
                 break;
             }

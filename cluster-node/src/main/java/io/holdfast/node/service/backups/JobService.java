@@ -128,7 +128,7 @@ public record JobService(
         } catch (ApiException refused) {
             if (scheduled) {
                 stateStore.submit(opened, id);
-                stateStore.submit(failed(id, refused));
+                stateStore.submit(jobFailedCommand(id, refused));
             }
             throw refused;
         }
@@ -154,7 +154,7 @@ public record JobService(
         }
     }
 
-    private static StateCommand.JobEnded failed(UUID job, ApiException refused) {
+    private static StateCommand.JobEnded jobFailedCommand(UUID job, ApiException refused) {
         return new StateCommand.JobEnded(
                 job,
                 JobState.FAILED,

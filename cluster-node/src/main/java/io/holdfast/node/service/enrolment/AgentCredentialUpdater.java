@@ -94,7 +94,7 @@ public final class AgentCredentialUpdater {
                         ? Site.DR
                         : Site.LOCAL;
         try {
-            if (AgentPublicKey.unrevoked(resource, site, revocations).isPresent()
+            if (AgentPublicKey.findUnrevoked(resource, site, revocations).isPresent()
                     && update(resource, site, address).certificate().isPresent()) {
                 rpcClients.dropFailedChannels(address);
             }

@@ -572,7 +572,7 @@ public final class CertificateManager implements AutoCloseable {
 
     /** Returns a placeholder for the certificates of an unreachable node. */
     static CertificateView unreachableView(NodeAddress node) {
-        String identity = PeerIdentity.NODE + "/" + node.id();
+        String identity = PeerIdentity.NODE_ROLE + "/" + node.id();
         return new CertificateView(
                 identity, identity, node.id(), null, false, "the node did not answer", null);
     }

@@ -43,7 +43,7 @@ public record CertificateService(
                         .filter(c -> c.holder().equals(node.id()))
                         .filter(c ->
                                 c.chain() != null
-                                        || c.identity().startsWith(PeerIdentity.AGENT + "/"))
+                                        || c.identity().startsWith(PeerIdentity.AGENT_ROLE + "/"))
                         .forEach(all::add);
             } catch (ApiException e) {
                 all.add(CertificateManager.unreachableView(node));

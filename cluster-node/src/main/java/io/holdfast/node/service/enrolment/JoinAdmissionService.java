@@ -129,7 +129,7 @@ public final class JoinAdmissionService implements JoinHandler {
                 findInvitation(request.invitation())
                         .filter(r -> Invitation.of(r.resource()).matchesProof(request.proof()))
                         .orElseThrow(() ->
-                                refused(
+                                refusal(
                                         "it was used, withdrawn or replaced, or is invalid",
                                         USED_TOKEN_HINT));
         if (!invitationsInUse.add(request.invitation())) {
@@ -151,7 +151,7 @@ public final class JoinAdmissionService implements JoinHandler {
     private Json claim(JoinRequest request, String from, Invitation invitation, long version) {
         Optional<String> ended = invitation.invalidReason(clock.instant(), tls.revocations());
         if (ended.isPresent()) {
-            throw refused("it " + ended.get());
+            throw refusal("it " + ended.get());
         }
         List<StateCommand> writes = new ArrayList<>();
         if (!invitation.isClaimed()) {
@@ -171,7 +171,7 @@ public final class JoinAdmissionService implements JoinHandler {
                     "invitation " + invitation.name(),
                     SecurityAlarmSink.REQUEST,
                     "A second machine came with its token, from " + from);
-            throw refused("another machine has used it. If that was not yours, have it revoked");
+            throw refusal("another machine has used it. If that was not yours, have it revoked");
         }
         Json.Builder answer = Json.object().put("parcel", invitation.field(Invitation.PAYLOAD_KEY));
         if (isAgent(invitation)) {
@@ -187,9 +187,9 @@ public final class JoinAdmissionService implements JoinHandler {
                     .build();
         }
         if (!invitation.isSignedBy(tls.chain().getLast().getPublicKey())) {
-            throw refused("its invitation was made without the passphrase");
+            throw refusal("its invitation was made without the passphrase");
         }
-        if (invitation.subject().startsWith(PeerIdentity.NODE + "/")) {
+        if (invitation.subject().startsWith(PeerIdentity.NODE_ROLE + "/")) {
             addNodeSecrets(subjectId(invitation), answer);
         }
         write(writes);
@@ -209,7 +209,7 @@ public final class JoinAdmissionService implements JoinHandler {
     }
 
     private static boolean isAgent(Invitation invitation) {
-        return invitation.subject().startsWith(PeerIdentity.AGENT + "/");
+        return invitation.subject().startsWith(PeerIdentity.AGENT_ROLE + "/");
     }
 
     private static String subjectId(Invitation invitation) {
@@ -220,7 +220,7 @@ public final class JoinAdmissionService implements JoinHandler {
         return store.state()
                 .resource(Json.of(subjectId(invitation)).view().uuid())
                 .filter(r -> r.resource().type() == Resource.Type.CLIENT)
-                .orElseThrow(() -> refused("its client was removed"));
+                .orElseThrow(() -> refusal("its client was removed"));
     }
 
     /** Returns the command that records the agent's key, or empty if it is already recorded. */
@@ -230,7 +230,7 @@ public final class JoinAdmissionService implements JoinHandler {
         AgentPublicKey wanted = new AgentPublicKey(invitation.since(), key);
         Optional<AgentPublicKey> before = AgentPublicKey.of(client.resource(), site);
         if (before.filter(k -> k.since().isAfter(wanted.since())).isPresent()) {
-            throw refused("its client was re-enrolled since");
+            throw refusal("its client was re-enrolled since");
         }
         return before.equals(Optional.of(wanted))
                 ? Optional.empty()
@@ -250,7 +250,7 @@ public final class JoinAdmissionService implements JoinHandler {
                         .mbr()
                         .filter(m -> m.node(node).isPresent())
                         .orElseThrow(
-                                () -> refused("the cluster has no node " + node + " any more"));
+                                () -> refusal("the cluster has no node " + node + " any more"));
         try {
             answer.put("mbr", MbrFormat.toJson(mbr))
                     .put(
@@ -274,7 +274,7 @@ public final class JoinAdmissionService implements JoinHandler {
                 request,
                 (invitation, version) -> {
                     if (!invitation.field(Invitation.CLAIM_KEY).equals(request.claimantId())) {
-                        throw refused("this machine has not taken it");
+                        throw refusal("this machine has not taken it");
                     }
                     write(List.of(new StateCommand.DeleteResource(request.invitation(), version)));
                     return Json.object().put("problem", connectivityProblem(invitation)).build();
@@ -337,11 +337,11 @@ public final class JoinAdmissionService implements JoinHandler {
         return Optional.empty();
     }
 
-    private static ApiException refused(String why) {
-        return refused(why, NEW_TOKEN_HINT);
+    private static ApiException refusal(String why) {
+        return refusal(why, NEW_TOKEN_HINT);
     }
 
-    private static ApiException refused(String why, String hint) {
+    private static ApiException refusal(String why, String hint) {
         return ApiException.refused("Refused the token: " + why, hint);
     }
 

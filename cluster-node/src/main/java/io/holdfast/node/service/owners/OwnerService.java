@@ -206,7 +206,7 @@ public final class OwnerService implements OwnerApi {
     public RestoreTest restoreTest(UUID id) {
         JobRecord job = JobService.requireJob(stateStore.queries(), id);
         if (!OwnerRestoreParams.isRestoreTest(job) || !hasResult(job)) {
-            throw refused(
+            throw refusal(
                     "job " + id + " is not a completed restore test",
                     "Start a test in the portal, and wait for it");
         }
@@ -257,20 +257,20 @@ public final class OwnerService implements OwnerApi {
                 || judgement.comment().length() > Judgement.MOST_CHARS
                 || !judgement.comment().strip().equals(Writing.plain(judgement.comment()))
                 || !test.equals(restoreTest(test.job()))) {
-            throw refused(
+            throw refusal(
                     "it does not match the recorded result of test %s, or the comment is too long or has control characters"
                             .formatted(test.job()),
                     "Load the test again; a comment has %s characters at most"
                             .formatted(Judgement.MOST_CHARS));
         }
         if (judgement.satisfied() && !(test.result().succeeded() && test.whole())) {
-            throw refused(
+            throw refusal(
                     "a restore that has failed, or of a backup that lacks something, certifies nothing",
                     "Say that you are not satisfied, or test again");
         }
         BackupLabel label = pieces.piece(test.piece()).facts().label();
         if (judgement.satisfied() && label.isWarning()) {
-            throw refused(
+            throw refusal(
                     "a backup that is " + label.word() + " certifies nothing",
                     "Test another backup");
         }
@@ -283,7 +283,7 @@ public final class OwnerService implements OwnerApi {
                             verdict.judgement().equals(judgement)
                                     && verdict.by().equals(caller.id()))
                     .orElseThrow(() ->
-                            refused(
+                            refusal(
                                     "this test has its verdict already",
                                     "To say something else, test again"));
         }
@@ -319,7 +319,7 @@ public final class OwnerService implements OwnerApi {
         return router.saveBypassingPolicy(() -> submissions.changeSettings(settings));
     }
 
-    private static ApiException refused(String why, String hint) {
+    private static ApiException refusal(String why, String hint) {
         return ApiException.refused("Refused: " + why, hint);
     }
 }

@@ -270,7 +270,7 @@ public final class RestoreTestVerdicts {
                     TlsMaterial.of(
                                     new MemberCredentials(tls.root(), tls.chain(), tls.key()),
                                     InstantSource.fixed(signed.time()))
-                            .verifySigner(signed.chain(), PeerIdentity.OPERATOR);
+                            .verifySigner(signed.chain(), PeerIdentity.OPERATOR_ROLE);
         } catch (CertificateException e) {
             return "This cluster has not given its signer that certificate";
         }

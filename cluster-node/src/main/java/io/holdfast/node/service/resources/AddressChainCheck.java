@@ -74,7 +74,7 @@ public final class AddressChainCheck {
 
     private static List<Endpoint> chainedAddresses(ClusterState state) {
         AddressMap all = state.addresses();
-        if (all.chained().isEmpty()) {
+        if (all.chainedAddresses().isEmpty()) {
             return List.of();
         }
         // A retired client's addresses are free.
@@ -84,6 +84,6 @@ public final class AddressChainCheck {
                                 .map(VersionedResource::asClient)
                                 .filter(client -> !client.retired())
                                 .toList())
-                .chained();
+                .chainedAddresses();
     }
 }

@@ -219,8 +219,8 @@ public final class DestructiveChanges {
         if (now.view().retired() && !was.view().retired()) {
             found.add("Retired");
         }
-        Resource from = resource(before, was);
-        Resource to = resource(after, now);
+        Resource from = clientResource(before, was);
+        Resource to = clientResource(after, now);
         boolean moves = !was.view().domainKey().equals(now.view().domainKey());
         if (!EscrowedClientSecrets.secretFields(to)
                         .entrySet()
@@ -255,7 +255,7 @@ public final class DestructiveChanges {
                 || (now.excludeCaches() && !was.excludeCaches());
     }
 
-    private static Resource resource(StateQueries queries, Client client) {
+    private static Resource clientResource(StateQueries queries, Client client) {
         return queries.state().resource(client.id()).orElseThrow().resource();
     }
 

@@ -150,7 +150,7 @@ public final class ProtectionDowngradeFinder {
                         addIfUnserved(
                                 queries,
                                 d.storage(),
-                                NodeConfig.STORAGE,
+                                NodeConfig.STORAGE_ROLE,
                                 "Device " + d.name(),
                                 lines));
         queries.catalogs()
@@ -158,7 +158,7 @@ public final class ProtectionDowngradeFinder {
                         addIfUnserved(
                                 queries,
                                 c.address(),
-                                NodeConfig.CATALOG_SERVER,
+                                NodeConfig.CATALOG_SERVER_ROLE,
                                 "Catalog " + c.name(),
                                 lines));
         return lines;
@@ -166,7 +166,7 @@ public final class ProtectionDowngradeFinder {
 
     /** Any node can serve a catalog that the cluster state assigns to it. */
     private static boolean canServe(NodeAddress node, String role) {
-        return role.equals(NodeConfig.CATALOG_SERVER) || node.roles().contains(role);
+        return role.equals(NodeConfig.CATALOG_SERVER_ROLE) || node.roles().contains(role);
     }
 
     private static void addIfUnserved(

@@ -57,7 +57,7 @@ public record SiteService(
         ForwardedSwitchovers forwardedSwitchovers)
         implements SiteApi {
     private static final Set<String> SANDBOX_ROLES =
-            Set.of(NodeConfig.STORAGE, NodeConfig.CATALOG_SERVER);
+            Set.of(NodeConfig.STORAGE_ROLE, NodeConfig.CATALOG_SERVER_ROLE);
 
     @Override
     public PreflightView failoverPreflight() {

@@ -252,7 +252,7 @@ public final class HealthCollector {
                 report.bucket(),
                 StateQueries.of(state).devices().stream()
                         .filter(device -> node.isNamedBy(device.storage().host()))
-                        .filter(_ -> node.roles().contains(NodeConfig.STORAGE))
+                        .filter(_ -> node.roles().contains(NodeConfig.STORAGE_ROLE))
                         .toList(),
                 senders);
     }

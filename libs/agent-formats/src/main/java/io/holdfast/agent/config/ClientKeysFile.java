@@ -16,14 +16,14 @@ import java.util.Arrays;
  * client moves to another dedup domain. Only the agent may read it. Servers never have it.
  */
 public final class ClientKeysFile {
-    private static final String FILE = "client-keys";
+    private static final String FILE_NAME = "client-keys";
     private static final int MAX_BYTES = 1 << 17;
 
     private ClientKeysFile() {}
 
     /** @throws IOException with a one-line message if the file is missing or damaged */
     public static ClientKeys load(Path identityDir) throws IOException {
-        Path file = identityDir.resolve(FILE);
+        Path file = identityDir.resolve(FILE_NAME);
         byte[] bytes;
         try {
             if (Files.size(file) > MAX_BYTES) {
@@ -52,7 +52,7 @@ public final class ClientKeysFile {
     public static void save(ClientKeys keys, Path identityDir) throws IOException {
         byte[] bytes = keys.encoded();
         try {
-            DurableFile.writePrivate(identityDir.resolve(FILE), bytes);
+            DurableFile.writePrivate(identityDir.resolve(FILE_NAME), bytes);
         } finally {
             Arrays.fill(bytes, (byte) 0);
         }

@@ -169,7 +169,7 @@ public final class AgentJoinCommand {
     public static Joined join(
             JoinToken token, Path agentsDir, boolean start, Consumer<String> notes)
             throws IOException {
-        if (!token.role().equals(PeerIdentity.AGENT)) {
+        if (!token.role().equals(PeerIdentity.AGENT_ROLE)) {
             throw new FormatException(
                     "role of the token", token.role(), "agent; give this one to: holdfast join");
         }

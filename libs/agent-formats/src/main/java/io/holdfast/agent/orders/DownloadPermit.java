@@ -66,7 +66,7 @@ public record DownloadPermit(UUID piece, String path) {
     /** Checks both signatures of a download order. @throws RuntimeException that tells the caller why it is refused */
     public static DownloadPermit verify(DownloadOrder order, TlsMaterial agent) {
         try {
-            signed(order.getConsent())
+            toSignedBytes(order.getConsent())
                     .requireAdministrator(
                             SIGNATURE_PURPOSE,
                             ByteString.copyFromUtf8(agent.identity().id()),
@@ -78,7 +78,7 @@ public record DownloadPermit(UUID piece, String path) {
         }
         try {
             ByteString text = order.getPermit().getBody();
-            signed(order.getPermit()).requireRestorer(text, agent);
+            toSignedBytes(order.getPermit()).requireRestorer(text, agent);
             String head =
                     String.join(
                             "\n",
@@ -111,7 +111,7 @@ public record DownloadPermit(UUID piece, String path) {
         }
     }
 
-    private static SignedBytes signed(SignedStatement statement) {
+    private static SignedBytes toSignedBytes(SignedStatement statement) {
         return new SignedBytes(statement.getSignature(), statement.getChainList());
     }
 }

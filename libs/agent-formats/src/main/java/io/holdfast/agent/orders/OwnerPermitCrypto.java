@@ -109,9 +109,9 @@ public final class OwnerPermitCrypto {
             PeerIdentity signer =
                     new SignedBytes(permit.getSignature(), permit.getChainList())
                             .verify(SIGNATURE_PURPOSE, permit.getClients(), tls);
-            if (!signer.role().equals(PeerIdentity.OPERATOR)
+            if (!signer.role().equals(PeerIdentity.OPERATOR_ROLE)
                     || !signer.id().startsWith(SIGNER_ID_PREFIX)) {
-                throw refused(signer + " has signed its permit, without permission");
+                throw refusal(signer + " has signed its permit, without permission");
             }
             Map<UUID, List<ByteString>> clients = clients(permit);
             PieceHeader piece = PieceHeader.parse(order.getFrame().toByteArray());
@@ -119,7 +119,7 @@ public final class OwnerPermitCrypto {
             if (named == null
                     || !clients.containsKey(piece.record().client())
                     || !piece.record().client().toString().equals(tls.identity().id())) {
-                throw refused("it is another client's, or the permit does not name both clients");
+                throw refusal("it is another client's, or the permit does not name both clients");
             }
             List<PublicKey> readers = new ArrayList<>();
             for (ByteString key : named) {
@@ -127,11 +127,11 @@ public final class OwnerPermitCrypto {
             }
             return ReadGrantCrypto.create(piece, piece.open(keys), readers, tls);
         } catch (GeneralSecurityException | WrongKey e) {
-            throw refused(String.valueOf(e.getMessage()));
+            throw refusal(String.valueOf(e.getMessage()));
         }
     }
 
-    private static RuntimeException refused(String reason) {
+    private static RuntimeException refusal(String reason) {
         return RpcErrors.refused(
                 "Refused to lend a backup: " + reason,
                 "Let an administrator renew the owner's permit");

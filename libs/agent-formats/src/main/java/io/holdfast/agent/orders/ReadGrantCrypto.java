@@ -67,8 +67,8 @@ public final class ReadGrantCrypto {
                         new SignedBytes(grant.getSignature(), grant.getChainList())
                                 .verify(SIGNATURE_PURPOSE, grant.getSlots(), tls);
                 boolean authorized =
-                        signer.role().equals(PeerIdentity.OPERATOR)
-                                || signer.role().equals(PeerIdentity.AGENT)
+                        signer.role().equals(PeerIdentity.OPERATOR_ROLE)
+                                || signer.role().equals(PeerIdentity.AGENT_ROLE)
                                         && signer.id().equals(piece.record().client().toString());
                 if (!authorized) {
                     throw invalidGrant(piece, signer + " has signed it, without permission");

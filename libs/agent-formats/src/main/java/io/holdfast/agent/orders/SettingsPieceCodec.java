@@ -41,13 +41,13 @@ import java.util.UUID;
  */
 public final class SettingsPieceCodec {
     /** The method name in {@code READ:SETTINGS} and {@code WRITE:SETTINGS} identifiers. */
-    public static final String METHOD = "SETTINGS";
+    public static final String METHOD_NAME = "SETTINGS";
 
     /** The location of a {@code READ:SETTINGS} identifier. */
-    public static final String TAG = "TAG";
+    public static final String READ_LOCATION = "TAG";
 
     /** The location of a {@code WRITE:SETTINGS} identifier. */
-    public static final String TAG_AND_SETTINGS = "TAG+SETTINGS";
+    public static final String WRITE_LOCATION = "TAG+SETTINGS";
 
     /** The largest document: with the usual chunking, a file of this size is one chunk. */
     public static final int MAX_BYTES = 256 << 10;
@@ -219,6 +219,6 @@ public final class SettingsPieceCodec {
 
     /** Whether an identifier reads or writes a device's settings. */
     public static boolean isSettingsIdentifier(Identifier identifier) {
-        return identifier.params().indexOf(Identifier.positional(METHOD)) == 0;
+        return identifier.params().indexOf(Identifier.positional(METHOD_NAME)) == 0;
     }
 }

@@ -122,7 +122,8 @@ public record MethodRollout(
     public boolean mustUninstall(String client, Release installed) {
         return packages.isEmpty()
                 || (withdrawn.contains(installed)
-                        && (name.equals(PackageManifest.AGENT) || versionFor(client).isEmpty()));
+                        && (name.equals(PackageManifest.AGENT_PACKAGE)
+                                || versionFor(client).isEmpty()));
     }
 
     /** The versions of its packages, the lowest first. */
@@ -152,7 +153,8 @@ public record MethodRollout(
      *
      * @param clients the ids of the clients that use the method
      */
-    public MethodRollout staged(Release version, int percent, Collection<String> clients) {
+    public MethodRollout withStagedVersion(
+            Release version, int percent, Collection<String> clients) {
         List<Release> rest = withdrawn.stream().filter(v -> !v.equals(version)).toList();
         if (percent == 100) {
             return new MethodRollout(

@@ -131,9 +131,9 @@ public final class PackageFile implements AutoCloseable {
                 switch (manifest.code()) {
                     case PackageManifest.Confined program -> program.command().getFirst();
                     case PackageManifest.WholeAgent agent -> agent.command().getFirst();
-                    case PackageManifest.PartOfAgent _ -> PackageManifest.JAVA;
+                    case PackageManifest.PartOfAgent _ -> PackageManifest.JAVA_COMMAND;
                 };
-        if (!first.equals(PackageManifest.JAVA) && !files.contains(first)) {
+        if (!first.equals(PackageManifest.JAVA_COMMAND) && !files.contains(first)) {
             throw invalid("its program " + first + " is not among its files");
         }
     }

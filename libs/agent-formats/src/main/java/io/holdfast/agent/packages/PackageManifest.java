@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /**
  * The manifest of a package, stored in {@link #FILE_NAME}. Pure.
  *
- * @param name the method's name in sources and identifiers; {@value #AGENT} for the agent itself
+ * @param name the method's name in sources and identifiers; {@value #AGENT_PACKAGE} for the agent itself
  * @param vendor the vendor whose key signs the package
  * @param platforms such as {@code linux-x64}
  * @param backup the parameters that a backup accepts
@@ -36,13 +36,13 @@ public record PackageManifest(
     public static final String FILE_NAME = "method.json";
 
     /** The name of the package that is a whole agent. */
-    public static final String AGENT = "agent";
+    public static final String AGENT_PACKAGE = "agent";
 
     /** The name of the only package that runs inside the agent's process. */
-    private static final String FILES = "files";
+    private static final String FILES_PACKAGE = "files";
 
     /** As the first word of a command, selects the agent's own Java runtime. */
-    public static final String JAVA = "java";
+    public static final String JAVA_COMMAND = "java";
 
     static final int MAX_BYTES = 32 << 10;
     private static final Pattern NAME_PATTERN = Pattern.compile("[a-z][a-z0-9-]{0,31}");
@@ -139,7 +139,7 @@ public record PackageManifest(
     }
 
     private static Code parseCode(String name, JsonView json) {
-        if (name.equals(AGENT)) {
+        if (name.equals(AGENT_PACKAGE)) {
             requireOnly(json, "program");
             return new WholeAgent(command(json.get("program")));
         }
@@ -148,7 +148,7 @@ public record PackageManifest(
                 isClass
                         ? requireMatch(json.get("class"), "[\\w.$]{1,200}", "the name of a class")
                         : "";
-        if (isClass && name.equals(FILES)) {
+        if (isClass && name.equals(FILES_PACKAGE)) {
             requireOnly(json, "class", "agent");
             return new PartOfAgent(className, parseVersion(json.get("agent")));
         }
@@ -162,7 +162,7 @@ public record PackageManifest(
         JsonView touches =
                 optionalObject(json, "touches", "location", "owners", "network", "read", "write");
         return new Confined(
-                isClass ? List.of(JAVA) : command(json.get("program")),
+                isClass ? List.of(JAVA_COMMAND) : command(json.get("program")),
                 className,
                 json.optional("stream")
                         .map(s -> requireMatch(s, "\\w[\\w.-]{0,63}", "a file's name"))

@@ -126,7 +126,7 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
     public PeerIdentity verify(TlsMaterial verifier) throws GeneralSecurityException {
         SignedBytes signed = new SignedBytes(wire.getSignature(), wire.getChainList());
         PeerIdentity signer = signed.verify(SIGNATURE_PURPOSE, wire.getBody(), verifier);
-        if (!signer.role().equals(PeerIdentity.OPERATOR)
+        if (!signer.role().equals(PeerIdentity.OPERATOR_ROLE)
                 || !CertifiedRights.of(CertificateChainParser.read(signed.chain()).getFirst())
                         .may(Permission.ADMINISTER)) {
             throw new CertificateException(

@@ -33,8 +33,8 @@ class DownloadPermitTest {
             CertificateAuthority.createRoot(
                             cluster, DAY, InstantSource.system(), new SecureRandom())
                     .createMemberIssuer("members", DAY);
-    private final TlsMaterial agent = member(issuer, PeerIdentity.AGENT, client.toString());
-    private final TlsMaterial node = member(issuer, PeerIdentity.NODE, "l1");
+    private final TlsMaterial agent = member(issuer, PeerIdentity.AGENT_ROLE, client.toString());
+    private final TlsMaterial node = member(issuer, PeerIdentity.NODE_ROLE, "l1");
     private final TlsMaterial admin = person("administrator");
 
     DownloadPermitTest() throws Exception {}
@@ -46,7 +46,7 @@ class DownloadPermitTest {
     }
 
     private TlsMaterial person(String role) throws Exception {
-        return member(issuer.withRights(Rights.parse(role)), PeerIdentity.OPERATOR, "ada");
+        return member(issuer.withRights(Rights.parse(role)), PeerIdentity.OPERATOR_ROLE, "ada");
     }
 
     private static SignedStatement consent(UUID of, TlsMaterial signer) throws Exception {

@@ -25,7 +25,7 @@ class MethodRolloutTest {
                     .withPackage(item(ONE))
                     .withPackage(item(TWO))
                     .withPackage(item(THREE))
-                    .staged(ONE, 100, CLIENTS);
+                    .withStagedVersion(ONE, 100, CLIENTS);
 
     private static MethodRollout.Item item(Release version) {
         return new MethodRollout.Item(version, "acme", List.of("linux-x64"), sha256(version), 7);
@@ -47,24 +47,28 @@ class MethodRolloutTest {
 
     @Test
     void aStageIsExactlyItsPartAndGrows() {
-        List<String> early = who(first.staged(TWO, 5, CLIENTS), TWO);
+        List<String> early = who(first.withStagedVersion(TWO, 5, CLIENTS), TWO);
 
         assertThat(early).hasSize(50);
-        assertThat(who(first.staged(TWO, 25, CLIENTS), TWO)).hasSize(250).containsAll(early);
-        assertThat(who(first.staged(THREE, 5, CLIENTS), THREE)).isEqualTo(early);
-        assertThat(who(first.staged(TWO, 5, CLIENTS), ONE)).hasSize(950);
+        assertThat(who(first.withStagedVersion(TWO, 25, CLIENTS), TWO))
+                .hasSize(250)
+                .containsAll(early);
+        assertThat(who(first.withStagedVersion(THREE, 5, CLIENTS), THREE)).isEqualTo(early);
+        assertThat(who(first.withStagedVersion(TWO, 5, CLIENTS), ONE)).hasSize(950);
     }
 
     @Test
     void ofFewClientsOneIsFirst() {
         List<String> few = CLIENTS.subList(0, 3);
 
-        assertThat(who(first.staged(TWO, 5, few), TWO)).filteredOn(few::contains).hasSize(1);
+        assertThat(who(first.withStagedVersion(TWO, 5, few), TWO))
+                .filteredOn(few::contains)
+                .hasSize(1);
     }
 
     @Test
     void whatIsMissingOrOlderIsDueAndNothingElse() {
-        MethodRollout second = first.staged(TWO, 100, CLIENTS);
+        MethodRollout second = first.withStagedVersion(TWO, 100, CLIENTS);
 
         assertThat(second.versionToPush(ANY, Optional.empty(), "")).contains(TWO);
         assertThat(due(second, ONE)).contains(TWO);
@@ -78,14 +82,14 @@ class MethodRolloutTest {
 
     @Test
     void aRollbackReachesWhoWasAwayUntilTheNextRollout() {
-        MethodRollout second = first.staged(TWO, 100, CLIENTS);
+        MethodRollout second = first.withStagedVersion(TWO, 100, CLIENTS);
         MethodRollout back = second.rolledBack(second.previousVersion());
 
         assertThat(due(back, TWO)).contains(ONE);
-        MethodRollout third = back.staged(THREE, 5, CLIENTS);
+        MethodRollout third = back.withStagedVersion(THREE, 5, CLIENTS);
         assertThat(third.versionToPush(who(third, ONE).getFirst(), Optional.of(TWO), sha256(TWO)))
                 .contains(ONE);
-        assertThat(back.staged(THREE, 100, CLIENTS).previousVersion())
+        assertThat(back.withStagedVersion(THREE, 100, CLIENTS).previousVersion())
                 .as("not a withdrawn one")
                 .contains(ONE);
     }
@@ -93,7 +97,9 @@ class MethodRolloutTest {
     @Test
     void withNothingToGoBackToAPackageIsRemoved() {
         MethodRollout staged =
-                MethodRollout.none("agent").withPackage(item(TWO)).staged(TWO, 50, CLIENTS);
+                MethodRollout.none("agent")
+                        .withPackage(item(TWO))
+                        .withStagedVersion(TWO, 50, CLIENTS);
 
         assertThat(CLIENTS).noneMatch(client -> staged.mustUninstall(client, TWO));
         assertThat(staged.rolledBack(staged.previousVersion()).mustUninstall(ANY, TWO)).isTrue();
@@ -109,7 +115,7 @@ class MethodRolloutTest {
     void itIsReadAsItWasWrittenAndIsLaterThanTheOneBefore() {
         MethodRollout rollout =
                 first.rolledBack(Optional.of(ONE))
-                        .staged(TWO, 5, CLIENTS)
+                        .withStagedVersion(TWO, 5, CLIENTS)
                         .withTimestamp(Instant.ofEpochMilli(9));
 
         assertThat(AdminStatement.parse(rollout.json().print())).isEqualTo(rollout);

@@ -54,10 +54,13 @@ final class BucketPackBackend implements PackBackend {
         this.local = new FolderPackBackend(folder, disk);
         this.locationMaps =
                 new PackLocationMapStore(
-                        folder.resolve(FolderPackBackend.PACKS), disk, backlog::onMapChanged);
+                        folder.resolve(FolderPackBackend.PACKS_FOLDER),
+                        disk,
+                        backlog::onMapChanged);
         this.settings = settings;
         this.opener = opener;
-        this.nodeCache = new ManifestNodeCache(folder.resolve(FolderPackBackend.PACKS), this);
+        this.nodeCache =
+                new ManifestNodeCache(folder.resolve(FolderPackBackend.PACKS_FOLDER), this);
     }
 
     synchronized Bucket bucket() throws IOException {

@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
  * @param replaces for a folder rebuilt from the bucket, the digest of the {@code OWNER} that it takes over
  */
 record BucketPrefixClaim(String owner, long round, int highestSent, String replaces) {
-    static final String FILE = BucketSettingsFile.FILE + ".claim";
+    static final String FILE_NAME = BucketSettingsFile.FILE_NAME + ".claim";
     static final String OWNER_KEY = "OWNER";
 
     private static final String NO_PREDECESSOR = "-";
@@ -59,7 +59,7 @@ record BucketPrefixClaim(String owner, long round, int highestSent, String repla
 
     /** @throws StoreException.Corrupt if the claim file is missing or damaged */
     static BucketPrefixClaim load(Path folder) throws IOException {
-        Path file = folder.resolve(FILE);
+        Path file = folder.resolve(FILE_NAME);
         if (Files.exists(file) && Files.size(file) <= MAX_BYTES) {
             Optional<BucketPrefixClaim> claim = parse(Files.readAllBytes(file));
             if (claim.isPresent()) {
@@ -94,7 +94,7 @@ record BucketPrefixClaim(String owner, long round, int highestSent, String repla
     }
 
     void save(DiskIo disk, Path folder) throws IOException {
-        disk.replace(folder.resolve(FILE), bytes());
+        disk.replace(folder.resolve(FILE_NAME), bytes());
     }
 
     BucketPrefixClaim nextRound() {

@@ -39,7 +39,7 @@ import java.util.stream.Stream;
  */
 public final class BucketRecovery {
     /** Exists until the fetch completes, so that an interrupted one can be repeated. */
-    private static final String UNFINISHED_MARKER = BucketSettingsFile.FILE + ".fetching";
+    private static final String UNFINISHED_MARKER = BucketSettingsFile.FILE_NAME + ".fetching";
 
     private static final int FETCH_THREADS = 8;
 
@@ -84,7 +84,7 @@ public final class BucketRecovery {
         this.local = new FolderPackBackend(folder, DiskIo.REAL);
         this.locationMaps =
                 new PackLocationMapStore(
-                        folder.resolve(FolderPackBackend.PACKS), DiskIo.REAL, (_, _) -> {});
+                        folder.resolve(FolderPackBackend.PACKS_FOLDER), DiskIo.REAL, (_, _) -> {});
     }
 
     /**

@@ -17,7 +17,7 @@ import java.util.Optional;
  * the folder finds the bucket by it.
  */
 public final class BucketSettingsFile {
-    static final String FILE = "BUCKET";
+    static final String FILE_NAME = "BUCKET";
 
     /** The pack size with a bucket: small enough to upload promptly, and to rewrite when a fifth is garbage. */
     static final int PACK_BYTES = 64 << 20;
@@ -31,7 +31,7 @@ public final class BucketSettingsFile {
 
     /** The settings in a store's folder; empty for a store that keeps its packs on its disk. */
     public static Optional<BucketSettings> read(Path folder) throws IOException {
-        Path file = folder.resolve(FILE);
+        Path file = folder.resolve(FILE_NAME);
         if (Files.notExists(file) || !Files.isDirectory(folder)) {
             return Optional.empty();
         }
@@ -57,11 +57,11 @@ public final class BucketSettingsFile {
         if (settings.isPresent()) {
             return new BucketPackBackend(folder, disk, settings.get(), opener, clock);
         }
-        if (Files.exists(folder.resolve(BucketPrefixClaim.FILE))
+        if (Files.exists(folder.resolve(BucketPrefixClaim.FILE_NAME))
                 && BucketPrefixClaim.load(folder).round() > 0) {
             throw new StoreException.Corrupt(
                     "Refused store %s: its packs are in a bucket, and its file %s is gone. Write it again: holdfast storage attach --help"
-                            .formatted(folder, FILE));
+                            .formatted(folder, FILE_NAME));
         }
         return new FolderPackBackend(folder, disk);
     }
@@ -79,7 +79,7 @@ public final class BucketSettingsFile {
             Bucket.Capabilities capabilities = bucket.probe();
             Optional<byte[]> found = BucketPrefixClaim.readOwnerObject(bucket);
             BucketPrefixClaim claim =
-                    Files.exists(folder.resolve(BucketPrefixClaim.FILE))
+                    Files.exists(folder.resolve(BucketPrefixClaim.FILE_NAME))
                             ? BucketPrefixClaim.load(folder)
                             : BucketPrefixClaim.fresh();
             if (found.isEmpty() && claim.round() > 0) {
@@ -93,7 +93,7 @@ public final class BucketSettingsFile {
                 throw prefixInUseError(settings);
             }
             new FolderPackBackend(folder, DiskIo.REAL).create();
-            if (Files.notExists(folder.resolve(BucketPrefixClaim.FILE))) {
+            if (Files.notExists(folder.resolve(BucketPrefixClaim.FILE_NAME))) {
                 claim.save(DiskIo.REAL, folder);
             }
             if (!claim.tryAcquire(bucket)) {
@@ -105,7 +105,7 @@ public final class BucketSettingsFile {
     }
 
     static void write(Path folder, BucketSettings settings) throws IOException {
-        DiskIo.REAL.replace(folder.resolve(FILE), settings.text().getBytes(UTF_8));
+        DiskIo.REAL.replace(folder.resolve(FILE_NAME), settings.text().getBytes(UTF_8));
     }
 
     private static StoreException prefixInUseError(BucketSettings settings) {

@@ -16,11 +16,11 @@ import java.util.stream.Collectors;
 
 /**
  * The queue of packs with a locked piece whose manifest is very large or must be read from the bucket. Their walks are interleaved
- * with the uploader's other work, oldest first, so uploads never wait for them. The file {@value #FILE} lists one pack number per
+ * with the uploader's other work, oldest first, so uploads never wait for them. The file {@value #FILE_NAME} lists one pack number per
  * line; walks start over after a restart. Not thread-safe.
  */
 final class DeferredObjectLockQueue {
-    static final String FILE = BucketSettingsFile.FILE + ".late";
+    static final String FILE_NAME = BucketSettingsFile.FILE_NAME + ".late";
 
     private final Path file;
     private final DiskIo disk;
@@ -35,7 +35,7 @@ final class DeferredObjectLockQueue {
     DeferredObjectLockQueue(
             Path folder, DiskIo disk, PackBackend backend, ObjectLockPlanner lockPlanner)
             throws IOException {
-        this.file = folder.resolve(FILE);
+        this.file = folder.resolve(FILE_NAME);
         this.disk = disk;
         this.backend = backend;
         this.lockPlanner = lockPlanner;

@@ -410,12 +410,13 @@ public final class FolderChunkStore implements CollectableStore {
     }
 
     @Override
-    public List<GcEffect> mark(GcEvent.Order order, Set<ChunkId> expired, EndedJobPieces ended)
+    public List<GcEffect> runMarkPhase(
+            GcEvent.Order order, Set<ChunkId> expiredPieces, EndedJobPieces endedJobPieces)
             throws IOException {
-        PoolMembership.Marking marking = poolMembership.beforeMark(expired, ended);
+        PoolMembership.Marking marking = poolMembership.beforeMark(expiredPieces, endedJobPieces);
         return marking instanceof PoolMembership.Later later
                 ? List.of(new GcEffect.Wait(later.reasons()))
-                : collector.mark(order, expired, ended, marking);
+                : collector.mark(order, expiredPieces, endedJobPieces, marking);
     }
 
     public void setPoolMembership(PoolMembership pool) {
@@ -566,7 +567,7 @@ public final class FolderChunkStore implements CollectableStore {
     /** Closes all files without syncing, as a process exit would. */
     void abandon() throws IOException {
         bucketUploader.ifPresent(BucketUploader::close);
-        writer.abandon();
+        writer.closeWithoutSync();
     }
 
     /** A session's access to the durable, undamaged frames. A repaired frame keeps its original number. */

@@ -35,7 +35,7 @@ record FolderGcDryRun(FolderGcExecutor gc, ChunkIndex index, PackBackend backend
             GcEvent.SyncState standing,
             GcPlan.Fates fates)
             throws IOException {
-        BitSet removed = fossilsNow.deleted();
+        BitSet removed = fossilsNow.deletedFrames();
         FolderSpaceUsage files = FolderSpaceUsage.scan(folder);
         List<GcPlan.Root> roots = new ArrayList<>();
         PartPieceRetention parts = new PartPieceRetention(order.leaderMicros());

@@ -189,7 +189,7 @@ final class FolderGcExecutor {
                 return decision.effects();
             }
             end = index.durableCount();
-            pinned.or(frameStates.pinned());
+            pinned.or(frameStates.pinnedFrames());
         }
         long run = ((GcEffect.Walk) decision.effects().getLast()).run();
         // The walk cannot read damaged frames, so they count as reached until it is over.

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  * becomes a hole of its file.
  */
 final class FolderPackBackend implements PackBackend {
-    static final String PACKS = "packs";
+    static final String PACKS_FOLDER = "packs";
 
     private final Path packsFolder;
     private final DiskIo disk;
@@ -26,7 +26,7 @@ final class FolderPackBackend implements PackBackend {
 
     /** Does no I/O; the folder need not exist. */
     FolderPackBackend(Path folder, DiskIo disk) {
-        this.packsFolder = folder.resolve(PACKS);
+        this.packsFolder = folder.resolve(PACKS_FOLDER);
         this.disk = disk;
         this.readers = new PooledPackReader(packsFolder);
         this.nodeReadAhead = new ManifestNodeReadAhead(readers::read, System::nanoTime);
@@ -54,7 +54,7 @@ final class FolderPackBackend implements PackBackend {
             for (Path file : files) {
                 if (PackFormat.parsePackNumber(file, ".pack" + DiskIo.TEMP_SUFFIX).isPresent()
                         || PackFormat.parsePackNumber(
-                                        file, PackLocationMapStore.SUFFIX + DiskIo.TEMP_SUFFIX)
+                                        file, PackLocationMapStore.FILE_SUFFIX + DiskIo.TEMP_SUFFIX)
                                 .isPresent()
                         || PackFormat.parsePackNumber(file, ".idx" + DiskIo.TEMP_SUFFIX)
                                 .isPresent()) {

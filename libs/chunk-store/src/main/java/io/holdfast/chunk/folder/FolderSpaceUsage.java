@@ -68,14 +68,14 @@ final class FolderSpaceUsage {
 
     static FolderSpaceUsage scan(Path folder) throws IOException {
         Path real = folder.toRealPath();
-        Path packsFolder = real.resolve(FolderPackBackend.PACKS).toRealPath();
+        Path packsFolder = real.resolve(FolderPackBackend.PACKS_FOLDER).toRealPath();
         FolderSpaceUsage files = new FolderSpaceUsage(packsFolder);
         files.walk(real);
         if (!packsFolder.startsWith(real)) {
             files.walk(packsFolder); // a link to another disk
         }
         files.indexBytes.forEach((pack, bytes) ->
-                files.add(
+                files.addBytes(
                         files.packBytes.containsKey(pack) ? Reason.INDEXES : Reason.PACK_LOST,
                         bytes));
         return files;
@@ -117,21 +117,21 @@ final class FolderSpaceUsage {
                 named.equals(root.resolve(StoreIdentityFile.FILE_NAME))
                         || named.equals(root.resolve(StoreLock.FILE_NAME));
         if (name.startsWith(FolderChunkStore.STATE_FILE_PREFIX) && root.equals(file.getParent())) {
-            add(Reason.RECORD, bytes);
+            addBytes(Reason.RECORD, bytes);
         } else if (name.startsWith(FolderChunkStore.KEYS_FILE_PREFIX)) {
-            add(Reason.KEYS, bytes);
+            addBytes(Reason.KEYS, bytes);
         } else if (root.resolve(IndexRunManager.FOLDER_NAME).equals(file.getParent())
                 && IndexRunManager.isRun(file)) {
-            add(temporary ? Reason.TEMPORARY : Reason.RUNS, bytes);
-        } else if (packNumber(named, PackLocationMapStore.SUFFIX) > 0
-                || name.startsWith(BucketSettingsFile.FILE) && root.equals(file.getParent())) {
-            add(Reason.BUCKET, bytes);
+            addBytes(temporary ? Reason.TEMPORARY : Reason.RUNS, bytes);
+        } else if (packNumber(named, PackLocationMapStore.FILE_SUFFIX) > 0
+                || name.startsWith(BucketSettingsFile.FILE_NAME) && root.equals(file.getParent())) {
+            addBytes(Reason.BUCKET, bytes);
         } else if (pack == 0 && index == 0 && !store) {
-            add(Reason.FOREIGN, bytes);
+            addBytes(Reason.FOREIGN, bytes);
         } else if (temporary) {
-            add(Reason.TEMPORARY, bytes);
+            addBytes(Reason.TEMPORARY, bytes);
         } else if (store) {
-            add(Reason.STORE, bytes);
+            addBytes(Reason.STORE, bytes);
         } else {
             (pack > 0 ? packBytes : indexBytes).put(Math.max(pack, index), bytes);
         }
@@ -147,7 +147,7 @@ final class FolderSpaceUsage {
                 : 0;
     }
 
-    private void add(Reason why, long bytes) {
+    private void addBytes(Reason why, long bytes) {
         bytesByReason.merge(why, bytes, Long::sum);
     }
 
@@ -177,10 +177,10 @@ final class FolderSpaceUsage {
                 }
                 gaps.advancePast(at);
                 if (n >= end) {
-                    add(Reason.WRITTEN, recordBytes(at));
+                    addBytes(Reason.WRITTEN, recordBytes(at));
                 }
             }
-            gaps.finish(indexBytes.containsKey(pack.getKey()));
+            gaps.finishPack(indexBytes.containsKey(pack.getKey()));
         }
         return bytesByReason.entrySet().stream()
                 .filter(sum -> sum.getValue() > 0)
@@ -209,7 +209,7 @@ final class FolderSpaceUsage {
             this.packBytes = packBytes;
             this.backend = backend;
             this.position = Math.min(PackFormat.HEADER_BYTES, packBytes);
-            add(Reason.HEADERS, position);
+            addBytes(Reason.HEADERS, position);
         }
 
         /** Classifies the gap before the frame, and moves past the frame. */
@@ -263,20 +263,20 @@ final class FolderSpaceUsage {
         }
 
         /** @param sealed whether the pack has its index, so that nothing is being appended to it */
-        void finish(boolean sealed) throws IOException {
+        void finishPack(boolean sealed) throws IOException {
             if (sealed) {
                 classifyUpTo(packBytes);
             } else {
-                add(Reason.WRITTEN, packBytes - position);
+                addBytes(Reason.WRITTEN, packBytes - position);
             }
             boolean much =
                     FolderGcExecutor.isWorthReclaiming(
                             deletedBytes + holeBytes + unreadableBytes, packBytes);
-            add(
+            addBytes(
                     damaged ? Reason.DAMAGED_PACK : much ? Reason.CUT_SHORT : Reason.LITTLE,
                     deletedBytes);
-            add(Reason.HOLE, holeBytes);
-            add(Reason.UNREADABLE, unreadableBytes);
+            addBytes(Reason.HOLE, holeBytes);
+            addBytes(Reason.UNREADABLE, unreadableBytes);
         }
     }
 }

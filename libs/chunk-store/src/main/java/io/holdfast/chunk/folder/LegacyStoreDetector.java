@@ -19,7 +19,7 @@ public final class LegacyStoreDetector {
 
     /** Changes nothing. An unreadable store passes, because opening it reports the error. */
     public static void requireNotLegacy(Path folder) throws StoreException.Corrupt {
-        if (hasLegacyPack(folder.resolve(FolderPackBackend.PACKS))) {
+        if (hasLegacyPack(folder.resolve(FolderPackBackend.PACKS_FOLDER))) {
             throw new StoreException.Corrupt(LegacyFormatMessage.refusal("The store " + folder));
         }
     }

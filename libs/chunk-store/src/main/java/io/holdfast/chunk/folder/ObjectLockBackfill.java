@@ -7,11 +7,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Locks the backups in packs that were uploaded before object lock was detected, in one pass, newest first. The file {@value #FILE}
+ * Locks the backups in packs that were uploaded before object lock was detected, in one pass, newest first. The file {@value #FILE_NAME}
  * holds the next pack, or 0 when done; if it is missing, the pass restarts. Not thread-safe.
  */
 final class ObjectLockBackfill {
-    static final String FILE = BucketSettingsFile.FILE + ".catchup";
+    static final String FILE_NAME = BucketSettingsFile.FILE_NAME + ".catchup";
 
     private static final int MAX_PACKS_PER_ROUND = 64;
 
@@ -24,7 +24,7 @@ final class ObjectLockBackfill {
     ObjectLockBackfill(
             Path folder, DiskIo disk, BucketPackBackend backend, DeferredObjectLockQueue lockQueue)
             throws IOException {
-        this.file = folder.resolve(FILE);
+        this.file = folder.resolve(FILE_NAME);
         this.disk = disk;
         this.backend = backend;
         this.lockQueue = lockQueue;

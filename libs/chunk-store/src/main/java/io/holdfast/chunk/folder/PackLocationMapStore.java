@@ -16,7 +16,7 @@ import java.util.function.BiConsumer;
  * again, so a store may be read while it runs. Thread-safe.
  */
 final class PackLocationMapStore {
-    static final String SUFFIX = ".map";
+    static final String FILE_SUFFIX = ".map";
     private static final int MAX_CACHED_MAPS = 128;
 
     /** Counts file sizes; a parsed map takes twice that. A client can make one map 800 kB long. */
@@ -54,7 +54,7 @@ final class PackLocationMapStore {
     }
 
     Path file(int pack) {
-        return packsFolder.resolve(String.format(Locale.ROOT, "%010d%s", pack, SUFFIX));
+        return packsFolder.resolve(String.format(Locale.ROOT, "%010d%s", pack, FILE_SUFFIX));
     }
 
     /** Returns a pack's map, or an empty one if it has none. The caller must not modify it. */

@@ -553,7 +553,7 @@ final class PackWriter {
     }
 
     /** Closes without a sync. */
-    void abandon() throws IOException {
+    void closeWithoutSync() throws IOException {
         lock.lock();
         try {
             releaseResources();

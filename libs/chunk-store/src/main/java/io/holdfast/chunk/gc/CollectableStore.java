@@ -22,7 +22,7 @@ public interface CollectableStore extends ChunkStore {
      * @throws StoreException.Corrupt if a node cannot be read; nothing was marked
      * @throws IllegalStateException while another mark or sweep is in progress
      */
-    List<GcEffect> mark(GcEvent.Order order, Set<ChunkId> expired, EndedJobPieces ended)
+    List<GcEffect> runMarkPhase(GcEvent.Order order, Set<ChunkId> expired, EndedJobPieces ended)
             throws IOException;
 
     /**

@@ -81,7 +81,7 @@ public final class FrameGcStates {
     }
 
     /** Frames that some session pins. */
-    public BitSet pinned() {
+    public BitSet pinnedFrames() {
         BitSet all = new BitSet();
         pinsBySession.values().forEach(some -> some.forEach(all::set));
         return all;
@@ -107,7 +107,7 @@ public final class FrameGcStates {
         left.set(0, end);
         left.andNot(reached);
         left.andNot(deleted);
-        left.andNot(pinned());
+        left.andNot(pinnedFrames());
         fossilsByRun.values().forEach(left::andNot);
         if (!left.isEmpty()) {
             fossilsByRun.computeIfAbsent(run, r -> new BitSet()).or(left);
@@ -157,7 +157,7 @@ public final class FrameGcStates {
     }
 
     /** The deleted frames, as a copy. */
-    public BitSet deleted() {
+    public BitSet deletedFrames() {
         return (BitSet) deleted.clone();
     }
 

@@ -156,7 +156,7 @@ public record GcPlan(
         remaining.andNot(needed);
         assignGroup(
                 remaining,
-                fossils.deleted(),
+                fossils.deletedFrames(),
                 totals,
                 Outcome.DELETED,
                 "waits for its pack to be written again");
@@ -167,7 +167,11 @@ public record GcPlan(
                 Outcome.STAYS,
                 "damaged; a repair will show whether it is needed");
         assignGroup(
-                remaining, fossils.pinned(), totals, Outcome.STAYS, "a session at work pins it");
+                remaining,
+                fossils.pinnedFrames(),
+                totals,
+                Outcome.STAYS,
+                "a session at work pins it");
         remaining.stream().forEach(unneeded);
         for (Map.Entry<Long, BitSet> run : fossils.fossils().entrySet()) {
             List<String> why = GcStateMachine.sweepBlockers(state, run.getKey(), order, standing);

@@ -56,7 +56,7 @@ public record GcState(
     public record Run(
             long number, Epoch epoch, long atMicros, Set<UUID> sessions, OptionalLong confirmedBy) {
         public Run {
-            sessions = sorted(sessions);
+            sessions = sortedCopy(sessions);
         }
 
         Run withoutSession(UUID session) {
@@ -78,16 +78,16 @@ public record GcState(
      */
     public record Walk(long number, GcEvent.Order order, Set<Long> confirms) {
         public Walk {
-            confirms = sorted(confirms);
+            confirms = sortedCopy(confirms);
         }
     }
 
     public GcState {
         runs = List.copyOf(runs);
-        sessions = sorted(sessions);
+        sessions = sortedCopy(sessions);
     }
 
-    private static <T> Set<T> sorted(Set<T> set) {
+    private static <T> Set<T> sortedCopy(Set<T> set) {
         return set.isEmpty() ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(set));
     }
 

@@ -142,7 +142,7 @@ class BucketSettingsFileTest {
     private void sweep(ChunkId expired) throws IOException {
         for (int i = 0; i < 2; i++) {
             day += 2;
-            store.mark(order(), Set.of(expired), EndedJobPieces.NONE);
+            store.runMarkPhase(order(), Set.of(expired), EndedJobPieces.NONE);
         }
         store.sweep(order(), CALM);
         assertThat(store.holds(expired)).isFalse();
@@ -500,7 +500,7 @@ class BucketSettingsFileTest {
         flush();
         ChunkId root = PieceHeader.parse(first.getLast()).root();
         try (var maps =
-                Files.newDirectoryStream(folder.resolve(FolderPackBackend.PACKS), "*.map")) {
+                Files.newDirectoryStream(folder.resolve(FolderPackBackend.PACKS_FOLDER), "*.map")) {
             for (Path map : maps) {
                 Files.setLastModifiedTime(
                         Files.writeString(map, "unreadable"), FileTime.fromMillis(1000));
@@ -534,13 +534,13 @@ class BucketSettingsFileTest {
         while (mover().status().waitingBytes() > 0) {
             var _ = mover().runRound();
         }
-        assertThat(folder.resolve(DeferredObjectLockQueue.FILE))
+        assertThat(folder.resolve(DeferredObjectLockQueue.FILE_NAME))
                 .as("the walk goes on")
                 .isNotEmptyFile();
         reopen();
         drain();
 
-        assertThat(folder.resolve(DeferredObjectLockQueue.FILE)).isEmptyFile();
+        assertThat(folder.resolve(DeferredObjectLockQueue.FILE_NAME)).isEmptyFile();
         assertThat(bucket.items("packs/0000000001")).isNotEmpty();
         for (Item item : bucket.items("packs/0000000001")) {
             assertThat(bucket.delete(item.key(), item.version())).isFalse();

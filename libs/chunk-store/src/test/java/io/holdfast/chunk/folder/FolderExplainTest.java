@@ -75,7 +75,7 @@ class FolderExplainTest {
     private void markTwice() throws IOException {
         for (int i = 0; i < 2; i++) {
             day += 2;
-            assertThat(store.mark(order(), Set.of(gone), EndedJobPieces.NONE).getLast())
+            assertThat(store.runMarkPhase(order(), Set.of(gone), EndedJobPieces.NONE).getLast())
                     .isInstanceOf(GcEffect.Fossilise.class);
         }
     }

@@ -85,7 +85,7 @@ class FolderSweepTest {
     private void markTwice(Set<ChunkId> expired) throws IOException {
         for (int i = 0; i < 2; i++) {
             day += 2;
-            assertThat(store.mark(order(), expired, EndedJobPieces.NONE).getLast())
+            assertThat(store.runMarkPhase(order(), expired, EndedJobPieces.NONE).getLast())
                     .isInstanceOf(GcEffect.Fossilise.class);
         }
     }
@@ -183,7 +183,7 @@ class FolderSweepTest {
         EndedJobPieces ended = new EndedJobPieces(Map.of(), Map.of(client, began));
         for (int i = 0; i < 2; i++) {
             day += 2;
-            store.mark(order(), Set.of(), ended);
+            store.runMarkPhase(order(), Set.of(), ended);
         }
         assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
         assertThat(ids(part)).noneMatch(this::holds);
@@ -201,7 +201,7 @@ class FolderSweepTest {
         EndedJobPieces ended = new EndedJobPieces(Map.of(job, Optional.of(reported)));
         for (int i = 0; i < 2; i++) {
             day += 2;
-            store.mark(order(), Set.of(), ended);
+            store.runMarkPhase(order(), Set.of(), ended);
         }
         assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
         assertThat(whole(second)).isTrue();
@@ -220,7 +220,7 @@ class FolderSweepTest {
                         Map.of(job, Optional.empty(), new UUID(7, 7), Optional.of(adopted)));
         for (int i = 0; i < 2; i++) {
             day += 2;
-            store.mark(order(), Set.of(), ended);
+            store.runMarkPhase(order(), Set.of(), ended);
         }
         var _ = sweep();
         assertThat(whole(frames)).isTrue();
@@ -243,7 +243,7 @@ class FolderSweepTest {
         day = System.currentTimeMillis() / 86_400_000;
         for (int i = 0; i < 2; i++) {
             day += 2;
-            store.mark(order(), Set.of(locked, gone), ended);
+            store.runMarkPhase(order(), Set.of(locked, gone), ended);
         }
         assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
         assertThat(ids(other)).noneMatch(this::holds);
@@ -405,11 +405,11 @@ class FolderSweepTest {
         bytes[(int) node.after().offset() - 5] ^= 1;
         Files.write(file, bytes);
         // The mark itself finds the damage.
-        assertThatThrownBy(() -> store.mark(order(), Set.of(), EndedJobPieces.NONE))
+        assertThatThrownBy(() -> store.runMarkPhase(order(), Set.of(), EndedJobPieces.NONE))
                 .isInstanceOf(StoreException.Corrupt.class)
                 .hasMessageEndingWith(
                         "holdfast expire " + PieceHeader.parse(frames.getLast()).record().piece());
-        assertThatThrownBy(() -> store.mark(order(), Set.of(), EndedJobPieces.NONE))
+        assertThatThrownBy(() -> store.runMarkPhase(order(), Set.of(), EndedJobPieces.NONE))
                 .isInstanceOf(StoreException.Corrupt.class);
         assertThat(sweep()).isInstanceOf(GcEffect.Wait.class);
     }
@@ -593,7 +593,7 @@ class FolderSweepTest {
         store.release(Samples.SESSION);
         if (markedAgain) {
             day += 2;
-            store.mark(order(), expired, EndedJobPieces.NONE);
+            store.runMarkPhase(order(), expired, EndedJobPieces.NONE);
         }
         assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
         assertThat(whole(frames)).isTrue();

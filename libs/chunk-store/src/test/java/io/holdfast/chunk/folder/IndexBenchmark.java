@@ -161,7 +161,7 @@ final class IndexBenchmark {
         for (long day = 2; day <= 4; day += 2) {
             GcEvent.Order order =
                     new GcEvent.Order(Epoch.parse("1.local"), day * DAY, day * DAY, 0);
-            store.mark(order, Set.of(), EndedJobPieces.NONE);
+            store.runMarkPhase(order, Set.of(), EndedJobPieces.NONE);
         }
         long fossils =
                 store.gcStatus().fossils().values().stream().mapToLong(c -> c.frames()).sum();

@@ -24,7 +24,7 @@ final class SimulatedPacks {
 
     /** Makes a store without packs. */
     static void create(Path folder) throws IOException {
-        Files.createDirectories(folder.resolve(FolderPackBackend.PACKS));
+        Files.createDirectories(folder.resolve(FolderPackBackend.PACKS_FOLDER));
         StoreIdentityFile.write(new FaultyDisk(), folder, Samples.INCARNATION);
     }
 
@@ -51,7 +51,7 @@ final class SimulatedPacks {
     static IndexRunFile.Listing write(
             Path folder, int pack, List<PackIndexFile.Entry> entries, long bytes)
             throws IOException {
-        Path packs = folder.resolve(FolderPackBackend.PACKS);
+        Path packs = folder.resolve(FolderPackBackend.PACKS_FOLDER);
         Path file = packs.resolve(PackFormat.packName(pack));
         try (RandomAccessFile out = new RandomAccessFile(file.toFile(), "rw")) {
             out.write(PackFormat.encodeHeader(Samples.INCARNATION, pack, 1));

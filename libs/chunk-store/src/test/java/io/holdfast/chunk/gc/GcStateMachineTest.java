@@ -197,6 +197,6 @@ class GcStateMachineTest {
         assertThat(fossils.fate(4)).isEqualTo(FrameGcStates.Fate.DELETED);
         assertThat(fossils.pin(SESSION, 4)).isFalse();
         assertThat(fossils.fossilise(2, Set.of(), new BitSet(), 6)).isEqualTo(3);
-        assertThat(fossils.pinned().stream()).containsExactly(1, 2);
+        assertThat(fossils.pinnedFrames().stream()).containsExactly(1, 2);
     }
 }

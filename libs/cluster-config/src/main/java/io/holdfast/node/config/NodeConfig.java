@@ -102,29 +102,29 @@ public record NodeConfig(
         Collection collection,
         Certificates certificates) {
     /** Runs backups, keeps MBR and resource DB, serves REST. */
-    public static final String BACKUP_SERVER = "backup-server";
+    public static final String BACKUP_SERVER_ROLE = "backup-server";
 
     /** Serves a catalog. */
-    public static final String CATALOG_SERVER = "catalog-server";
+    public static final String CATALOG_SERVER_ROLE = "catalog-server";
 
     /** Embeds a storage media agent. */
-    public static final String STORAGE = "storage";
+    public static final String STORAGE_ROLE = "storage";
 
     /** Votes and stores no backup. */
-    public static final String WITNESS = "witness";
+    public static final String WITNESS_ROLE = "witness";
 
     public static final int DEFAULT_STORAGE_PORT = 3456;
 
     /** Every role, sorted. */
     public static final List<String> ROLES =
-            List.of(BACKUP_SERVER, CATALOG_SERVER, STORAGE, WITNESS);
+            List.of(BACKUP_SERVER_ROLE, CATALOG_SERVER_ROLE, STORAGE_ROLE, WITNESS_ROLE);
 
     public NodeConfig {
-        roles = sorted(roles);
-        devices = sorted(devices);
+        roles = sortedCopy(roles);
+        devices = sortedCopy(devices);
     }
 
-    private static SortedSet<String> sorted(Set<String> set) {
+    private static SortedSet<String> sortedCopy(Set<String> set) {
         return java.util.Collections.unmodifiableSortedSet(new TreeSet<>(set));
     }
 

@@ -92,7 +92,7 @@ final class NodeConfigReader {
                                 true,
                                 "a list of " + String.join(", ", NodeConfig.ROLES),
                                 NodeConfig.ROLES::contains));
-        boolean witness = roles.contains(NodeConfig.WITNESS);
+        boolean witness = roles.contains(NodeConfig.WITNESS_ROLE);
         if (witness && roles.size() > 1) {
             top.addProblem("roles", "a witness has no other role; expected [witness]");
         }
@@ -103,8 +103,8 @@ final class NodeConfigReader {
                             ? "the role witness belongs to site witness, not " + site.get().word()
                             : "site witness has only the role witness");
         }
-        boolean storage = roles.contains(NodeConfig.STORAGE);
-        boolean catalogServer = roles.contains(NodeConfig.CATALOG_SERVER);
+        boolean storage = roles.contains(NodeConfig.STORAGE_ROLE);
+        boolean catalogServer = roles.contains(NodeConfig.CATALOG_SERVER_ROLE);
 
         Optional<Path> named =
                 readPath(top, "mbr", mbrOverride.isEmpty(), "the MBR file that init wrote");

@@ -40,7 +40,7 @@ public final class NodeStoreBinding {
     public void requirePresent() throws IOException, ConfigException {
         LegacyStoreDetector.requireNotLegacy(storeFolder);
         Optional<UUID> bound =
-                config.hasRole(NodeConfig.STORAGE) ? boundStoreId() : Optional.empty();
+                config.hasRole(NodeConfig.STORAGE_ROLE) ? boundStoreId() : Optional.empty();
         if (bound.isEmpty()) {
             return;
         }

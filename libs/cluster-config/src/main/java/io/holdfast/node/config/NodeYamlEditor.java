@@ -28,16 +28,16 @@ public final class NodeYamlEditor {
                         .map(db ->
                                 "mariadb\n  url: %s\n  user: %s\n  passwordFile: %s"
                                         .formatted(
-                                                quoted(db.url()),
-                                                quoted(db.user()),
-                                                quoted(db.passwordFile().toString())))
+                                                quote(db.url()),
+                                                quote(db.user()),
+                                                quote(db.passwordFile().toString())))
                         .orElse("sqlite");
         return sectionPattern("catalog")
                 .matcher(yaml.stripTrailing() + "\n")
                 .replaceFirst(
                         Matcher.quoteReplacement(
                                 "catalog:\n  name: %s\n  database: %s\n"
-                                        .formatted(quoted(catalog.name()), database)));
+                                        .formatted(quote(catalog.name()), database)));
     }
 
     /** Adds the catalog-server role and an embedded catalog to a node that has neither. */
@@ -46,7 +46,7 @@ public final class NodeYamlEditor {
         String all =
                 NodeConfig.ROLES.stream()
                         .filter(role ->
-                                roles.contains(role) || role.equals(NodeConfig.CATALOG_SERVER))
+                                roles.contains(role) || role.equals(NodeConfig.CATALOG_SERVER_ROLE))
                         .collect(Collectors.joining(", ", "roles: [", "]\n"));
         String listening =
                 sectionPattern("roles")
@@ -59,7 +59,7 @@ public final class NodeYamlEditor {
 
     /** Replaces {@code listen.host}. Has no effect unless that key is on a line of its own. */
     public static String withHost(String yaml, String host) {
-        String line = "$1 " + Matcher.quoteReplacement(quoted(host));
+        String line = "$1 " + Matcher.quoteReplacement(quote(host));
         return sectionPattern("listen")
                 .matcher(yaml.endsWith("\n") ? yaml : yaml + "\n")
                 .replaceFirst(found ->
@@ -73,7 +73,7 @@ public final class NodeYamlEditor {
                 .replaceFirst(
                         Matcher.quoteReplacement(
                                 devices.stream()
-                                        .map(NodeYamlEditor::quoted)
+                                        .map(NodeYamlEditor::quote)
                                         .collect(Collectors.joining(", ", "devices: [", "]\n"))));
     }
 
@@ -87,7 +87,7 @@ public final class NodeYamlEditor {
         return Pattern.compile("(?md)^" + name + ":.*\n(?:(?:#.*\n|\r?\n)*+ .*\n)*+");
     }
 
-    private static String quoted(String text) {
+    private static String quote(String text) {
         return "'" + text.replace("'", "''") + "'";
     }
 }

@@ -75,24 +75,27 @@ public final class AgentCertIssuer {
         AgentPublicKey recorded =
                 AgentPublicKey.of(client, site)
                         .orElseThrow(() ->
-                                refused(
+                                refusal(
                                         client,
                                         "the cluster state has no key of its agent at site "
                                                 + site.word()));
         String subject =
-                new PeerIdentity(authority.cluster(), PeerIdentity.AGENT, client.id().toString())
+                new PeerIdentity(
+                                authority.cluster(),
+                                PeerIdentity.AGENT_ROLE,
+                                client.id().toString())
                         .subject();
         if (revocations
                 .revokedUntil(subject)
                 .filter(u -> !recorded.since().isAfter(u))
                 .isPresent()) {
-            throw refused(client, "its certificate was revoked");
+            throw refusal(client, "its certificate was revoked");
         }
         ClientResource view = ClientResource.of(client);
         Endpoint address =
                 site == Site.DR ? view.drAddress().orElse(view.address()) : view.address();
         return authority.issue(
-                PeerIdentity.AGENT,
+                PeerIdentity.AGENT_ROLE,
                 client.id().toString(),
                 recorded.key(),
                 revocations.earliestNotBefore(
@@ -106,17 +109,17 @@ public final class AgentCertIssuer {
             UUID client, PublicKey key, RevocationLookup revocations) {
         Instant now = clock.instant();
         return authority.issue(
-                PeerIdentity.AGENT,
+                PeerIdentity.AGENT_ROLE,
                 client.toString(),
                 key,
                 revocations.earliestNotBefore(
-                        PeerIdentity.AGENT + "/" + client,
+                        PeerIdentity.AGENT_ROLE + "/" + client,
                         now.minus(CertificateAuthority.BACKDATE)),
                 now.plus(IMPORT_CERT_VALIDITY),
                 List.of());
     }
 
-    private static ApiException refused(Resource client, String reason) {
+    private static ApiException refusal(Resource client, String reason) {
         return ApiException.refused(
                 "Refused a certificate for the agent of client " + client.name() + ": " + reason,
                 "Re-enrol it: holdfast client enrol " + client.name());
@@ -132,7 +135,11 @@ public final class AgentCertIssuer {
             throws CertificateException, IOException {
         CertificateAuthority next = authority.withRenewedChain(chain);
         verifier.verifyPeer(
-                next.enrol(PeerIdentity.AGENT, PROBE_AGENT_ID, Duration.ofMinutes(1), List.of())
+                next.enrol(
+                                PeerIdentity.AGENT_ROLE,
+                                PROBE_AGENT_ID,
+                                Duration.ofMinutes(1),
+                                List.of())
                         .chain());
         Pem.writeCertificates(folder.resolve("cert.pem"), chain);
         authority = CertificateAuthority.load(folder, clock, random);

@@ -63,13 +63,14 @@ public final class AgentFolderCreator {
             throws IOException {
         Agents agents = new Agents(id);
         try {
-            agents.add(
+            agents.createAgentFolder(
                     client.name(),
                     Site.LOCAL,
                     client.address(),
                     client.roaming() ? nodes : List.of());
             if (client.drAddress().isPresent()) {
-                agents.add(client.name(), Site.DR, client.drAddress().get(), List.of());
+                agents.createAgentFolder(
+                        client.name(), Site.DR, client.drAddress().get(), List.of());
             }
             return agents;
         } catch (IOException | RuntimeException e) {
@@ -88,7 +89,8 @@ public final class AgentFolderCreator {
             this.client = client;
         }
 
-        private void add(String name, Site site, Endpoint address, List<Endpoint> servers)
+        private void createAgentFolder(
+                String name, Site site, Endpoint address, List<Endpoint> servers)
                 throws IOException {
             Path folder = ClusterFolderLayout.agentFolder(clusterFolder, name + "-" + site.word());
             for (int suffix = 2; Files.exists(folder); suffix++) {

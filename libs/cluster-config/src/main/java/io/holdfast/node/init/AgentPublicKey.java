@@ -54,11 +54,11 @@ public record AgentPublicKey(Instant since, PublicKey key) {
     }
 
     /** The key of a client's agent at a site, unless the client was revoked since its enrolment. */
-    public static Optional<AgentPublicKey> unrevoked(
+    public static Optional<AgentPublicKey> findUnrevoked(
             Resource client, Site site, RevocationLookup revocations) {
         Instant revoked =
                 revocations
-                        .revokedUntil(PeerIdentity.AGENT + "/" + client.id())
+                        .revokedUntil(PeerIdentity.AGENT_ROLE + "/" + client.id())
                         .orElse(Instant.MIN);
         return of(client, site).filter(key -> key.since().isAfter(revoked));
     }

@@ -149,7 +149,7 @@ public final class ClusterFolderCreator {
                 folder.resolve("mbr.json"),
                 (mbrText + MbrFormat.keysLine(keys.toJson())).getBytes(StandardCharsets.UTF_8));
         Path operatorIdentity = folder.resolve("operator/identity");
-        memberCa.enrol(PeerIdentity.OPERATOR, operator, MEMBER_VALIDITY, List.of())
+        memberCa.enrol(PeerIdentity.OPERATOR_ROLE, operator, MEMBER_VALIDITY, List.of())
                 .save(operatorIdentity);
         enrolmentKey(resources, passphrase).save(operatorIdentity);
         if (firstUserToken.isPresent()) {
@@ -194,7 +194,7 @@ public final class ClusterFolderCreator {
             throws IOException {
         String name = firstUserName(operator);
         MemberCredentials user =
-                memberCa.enrol(PeerIdentity.OPERATOR, name, MEMBER_VALIDITY, List.of());
+                memberCa.enrol(PeerIdentity.OPERATOR_ROLE, name, MEMBER_VALIDITY, List.of());
         return UserAccount.create(link.account(), name, user.chain(), operator)
                 .withInvitationLink(
                         link,

@@ -171,13 +171,13 @@ public record ClusterPlan(
                             RAFT_PORT,
                             SITE_PORT,
                             site == Site.WITNESS
-                                    ? Set.of(NodeConfig.WITNESS)
+                                    ? Set.of(NodeConfig.WITNESS_ROLE)
                                     : nodes.isEmpty()
                                             ? Set.of(
-                                                    NodeConfig.BACKUP_SERVER,
-                                                    NodeConfig.CATALOG_SERVER,
-                                                    NodeConfig.STORAGE)
-                                            : Set.of(NodeConfig.BACKUP_SERVER)));
+                                                    NodeConfig.BACKUP_SERVER_ROLE,
+                                                    NodeConfig.CATALOG_SERVER_ROLE,
+                                                    NodeConfig.STORAGE_ROLE)
+                                            : Set.of(NodeConfig.BACKUP_SERVER_ROLE)));
         }
         return nodes;
     }

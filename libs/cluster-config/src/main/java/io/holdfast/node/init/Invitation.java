@@ -166,7 +166,7 @@ public record Invitation(
         if (now.isAfter(until)) {
             return Optional.of("expired at " + until);
         }
-        return Stream.of(subject, PeerIdentity.OPERATOR + "/" + invitedBy)
+        return Stream.of(subject, PeerIdentity.OPERATOR_ROLE + "/" + invitedBy)
                 .filter(who ->
                         revocations.revokedUntil(who).filter(at -> !since.isAfter(at)).isPresent())
                 .findFirst()

@@ -107,7 +107,7 @@ public final class InvitedMemberFolderCreator {
                 given.nodes(),
                 memberId(),
                 delegateCa.enrol(
-                        PeerIdentity.OPERATOR,
+                        PeerIdentity.OPERATOR_ROLE,
                         memberId(),
                         delegateCa.chain().getFirst().getNotBefore().toInstant(),
                         ClusterFolderCreator.MEMBER_VALIDITY,

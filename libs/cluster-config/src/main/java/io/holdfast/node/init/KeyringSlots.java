@@ -32,7 +32,7 @@ public final class KeyringSlots {
     private static final String KEYRING_SLOT = "keyring";
     private static final String SIGNER_SLOT = "signer";
     private static final String SIGNATURE_SLOT = DomainKeyResource.SIGNATURE;
-    private static final String ALGORITHM = "SHA256withECDSA";
+    private static final String SIGNATURE_ALGORITHM = "SHA256withECDSA";
 
     private KeyringSlots() {}
 
@@ -88,12 +88,12 @@ public final class KeyringSlots {
         DomainKeyResource named =
                 key.withSlot(SIGNER_SLOT, Pem.text(memberCa.chain()).getBytes(UTF_8));
         try {
-            Signature signature = Signature.getInstance(ALGORITHM);
+            Signature signature = Signature.getInstance(SIGNATURE_ALGORITHM);
             signature.initSign(memberCa.credentials().key());
             signature.update(signedBytes(named));
             return named.withSlot(SIGNATURE_SLOT, signature.sign());
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("This JDK cannot sign with " + ALGORITHM, e);
+            throw new IllegalStateException("This JDK cannot sign with " + SIGNATURE_ALGORITHM, e);
         }
     }
 
@@ -110,7 +110,7 @@ public final class KeyringSlots {
             signer.verify(root.getPublicKey());
             revocations.check(
                     IssuerIdentity.from(signer).subject(), signer.getNotBefore().toInstant());
-            Signature signature = Signature.getInstance(ALGORITHM);
+            Signature signature = Signature.getInstance(SIGNATURE_ALGORITHM);
             signature.initVerify(signer.getPublicKey());
             signature.update(signedBytes(key));
             return signature.verify(key.slots().getOrDefault(SIGNATURE_SLOT, new byte[0]));

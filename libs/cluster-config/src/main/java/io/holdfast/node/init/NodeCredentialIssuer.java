@@ -39,13 +39,14 @@ public final class NodeCredentialIssuer {
     public List<Path> reissue(Path configFile) throws IOException, ConfigException {
         NodeConfig config = NodeConfig.load(configFile);
         List<Path> written = new ArrayList<>();
-        writeCredentials(PeerIdentity.NODE, config, config.identity(), written);
+        writeCredentials(PeerIdentity.NODE_ROLE, config, config.identity(), written);
         if (config.storageIdentity().isPresent()) {
-            writeCredentials(PeerIdentity.STORAGE, config, config.storageIdentity().get(), written);
+            writeCredentials(
+                    PeerIdentity.STORAGE_ROLE, config, config.storageIdentity().get(), written);
         }
         if (config.rehearsalIdentity().isPresent()) {
             writeCredentials(
-                    PeerIdentity.REHEARSAL, config, config.rehearsalIdentity().get(), written);
+                    PeerIdentity.REHEARSAL_ROLE, config, config.rehearsalIdentity().get(), written);
         }
         if (config.issuer().isPresent()) {
             writeAgentIssuer(config.node(), config.issuer().get());

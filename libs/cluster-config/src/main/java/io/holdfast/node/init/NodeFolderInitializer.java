@@ -36,18 +36,21 @@ public record NodeFolderInitializer(
         NodeAddress node = mbr.node(id).orElseThrow();
         Site site = mbr.siteOf(id).orElseThrow();
         Path identity = home.resolve("identity");
-        credentialIssuer.writeCredentials(PeerIdentity.NODE, id, node.host(), identity);
+        credentialIssuer.writeCredentials(PeerIdentity.NODE_ROLE, id, node.host(), identity);
         Pem.writeKey(identity.resolve("cluster-key.pem"), clusterKey.getPrivate());
         ClusterFolderLayout.writeNewFile(
                 identity.resolve("cluster-pub.pem"),
                 ClusterFolderLayout.publicKeyPem(clusterKey.getPublic()));
-        if (node.roles().contains(NodeConfig.STORAGE)) {
+        if (node.roles().contains(NodeConfig.STORAGE_ROLE)) {
             credentialIssuer.writeCredentials(
-                    PeerIdentity.STORAGE, id, node.host(), home.resolve("storage-identity"));
+                    PeerIdentity.STORAGE_ROLE, id, node.host(), home.resolve("storage-identity"));
         }
-        if (node.roles().contains(NodeConfig.STORAGE) && !node.isStorageNode()) {
+        if (node.roles().contains(NodeConfig.STORAGE_ROLE) && !node.isStorageNode()) {
             credentialIssuer.writeCredentials(
-                    PeerIdentity.REHEARSAL, id, node.host(), home.resolve("rehearsal-identity"));
+                    PeerIdentity.REHEARSAL_ROLE,
+                    id,
+                    node.host(),
+                    home.resolve("rehearsal-identity"));
         }
         if (site != Site.WITNESS && !node.isStorageNode()) {
             credentialIssuer.writeAgentIssuer(id, home.resolve("issuer"));
@@ -78,8 +81,8 @@ public record NodeFolderInitializer(
                 identity: identity
                 """
                         .formatted(node.id(), site.word(), String.join(", ", roles)));
-        boolean storage = node.roles().contains(NodeConfig.STORAGE);
-        boolean catalog = node.roles().contains(NodeConfig.CATALOG_SERVER);
+        boolean storage = node.roles().contains(NodeConfig.STORAGE_ROLE);
+        boolean catalog = node.roles().contains(NodeConfig.CATALOG_SERVER_ROLE);
         if (storage) {
             yaml.append("storageIdentity: storage-identity\n");
         }

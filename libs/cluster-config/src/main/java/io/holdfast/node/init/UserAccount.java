@@ -57,7 +57,7 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
     public static final String SPENT_FIELD = "spent";
 
     /** The problem of an account whose certificate is revoked. */
-    public static final String REVOKED = "revoked";
+    public static final String PROBLEM_REVOKED = "revoked";
 
     private static final int MAX_PASSWORD_LENGTH = 256;
     private static final int MAX_FIELD_CHARS = 64 << 10;
@@ -164,7 +164,7 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
         try {
             revocations.check(own);
         } catch (CertificateException e) {
-            problem = REVOKED;
+            problem = PROBLEM_REVOKED;
         }
         return new AccountView(
                 id,

@@ -23,7 +23,7 @@ class NodeYamlEditorTest {
 
         assertThat(
                         NodeYamlEditor.withCatalogServerRole(
-                                yaml, Set.of(NodeConfig.BACKUP_SERVER), "SE", 9873))
+                                yaml, Set.of(NodeConfig.BACKUP_SERVER_ROLE), "SE", 9873))
                 .isEqualTo(
                         """
                         # In rack 4.

@@ -90,7 +90,7 @@ class ClusterFolderCreatorTest {
                         .isEqualTo(mbr);
                 assertThat(TlsMaterial.load(config.identity()).identity())
                         .isEqualTo(new PeerIdentity(mbr.cluster(), "node", node.id()));
-                if (config.hasRole(NodeConfig.STORAGE)) {
+                if (config.hasRole(NodeConfig.STORAGE_ROLE)) {
                     assertThat(
                                     TlsMaterial.load(config.storageIdentity().orElseThrow())
                                             .identity()

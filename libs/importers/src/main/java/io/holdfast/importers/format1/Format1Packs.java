@@ -73,7 +73,12 @@ final class Format1Packs {
         }
         ByteBuffer in = index.get().asReadOnlyByteBuffer();
         for (int at = 48; at + 76 <= in.limit(); at += 76) {
-            add(in.slice(at, 32), in.get(at + 72), pack, in.getInt(at + 64), in.getInt(at + 68));
+            addFrameCopy(
+                    in.slice(at, 32),
+                    in.get(at + 72),
+                    pack,
+                    in.getInt(at + 64),
+                    in.getInt(at + 68));
         }
         return true;
     }
@@ -89,7 +94,7 @@ final class Format1Packs {
                             ? in.getInt(at + 4)
                             : 0;
             if (length >= MIN_FRAME_BYTES && length <= in.limit() - frame) {
-                add(in.slice(frame + 28, 32), in.get(frame + 5), pack, frame, length);
+                addFrameCopy(in.slice(frame + 28, 32), in.get(frame + 5), pack, frame, length);
                 at = frame + length;
             } else {
                 damaged |= in.get(at) != 0; // garbage collection leaves zeros
@@ -101,7 +106,7 @@ final class Format1Packs {
         }
     }
 
-    private void add(ByteBuffer idBytes, int kind, Path pack, int offset, int length) {
+    private void addFrameCopy(ByteBuffer idBytes, int kind, Path pack, int offset, int length) {
         ByteString id = ByteString.copyFrom(idBytes);
         copies.put(
                 id,

@@ -49,7 +49,7 @@ public final class MethodRegistry {
     }
 
     /** Replaces all pushed methods. Running jobs keep the method they started with. */
-    public void pushed(Map<String, Method> methodsBySha256) {
+    public void replacePushedMethods(Map<String, Method> methodsBySha256) {
         Map<String, Method> next = new LinkedHashMap<>(builtIn);
         methodsBySha256.forEach((sha256, method) -> {
             sha256ByMethod.put(method, sha256);
@@ -69,7 +69,7 @@ public final class MethodRegistry {
     }
 
     /** Returns the active method with this name. */
-    public Optional<Method> named(String name) {
+    public Optional<Method> findByName(String name) {
         return Optional.ofNullable(byName.get(name));
     }
 

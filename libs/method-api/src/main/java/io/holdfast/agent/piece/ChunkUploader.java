@@ -260,7 +260,7 @@ final class ChunkUploader implements AutoCloseable {
     }
 
     /** Sends all remaining manifest nodes. Every uploader of the job must have been flushed. */
-    void finish() {
+    void sendRemainingManifestNodes() {
         shared.closeBatch();
         flush();
     }

@@ -185,7 +185,7 @@ public final class PieceWriter {
             lanes.forEach(Lane::flush);
             Lane last = lanes.isEmpty() ? newLane() : lanes.getFirst();
             Reference root = last.manifest.writeRoot(contents.top(), rootNotes());
-            last.uploader.finish();
+            last.uploader.sendRemainingManifestNodes();
             monitor.phase("commit");
             storage.awaitDurable();
             monitor.checkCancelled();
@@ -242,7 +242,7 @@ public final class PieceWriter {
     public void checkpoint(Lane lane, Contents contents) throws IOException {
         lane.flush();
         Reference root = lane.manifest.writeRoot(contents.top(), rootNotes());
-        lane.uploader.finish();
+        lane.uploader.sendRemainingManifestNodes();
         storage.flush();
         storage.awaitDurable();
         UUID id = WalSource.checkpointId(spec.record().piece(), root.id().toString());

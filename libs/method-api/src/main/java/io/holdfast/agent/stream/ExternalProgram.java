@@ -21,14 +21,15 @@ import java.util.stream.Stream;
  */
 public final class ExternalProgram {
     /** The default search path for programs. */
-    public static final String PATH =
+    public static final String DEFAULT_SEARCH_PATH =
             "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
     private static final int MAX_OUTPUT_BYTES = 16 << 20;
 
     private final String name;
     private final List<String> command;
-    private Map<String, String> environment = Map.of("PATH", PATH, "LANG", "C.UTF-8", "TZ", "UTC");
+    private Map<String, String> environment =
+            Map.of("PATH", DEFAULT_SEARCH_PATH, "LANG", "C.UTF-8", "TZ", "UTC");
     private Path workingDir = Path.of("/");
     private String user = "";
     private Optional<Duration> outputTimeout = Optional.empty();
@@ -179,7 +180,7 @@ public final class ExternalProgram {
     }
 
     private String findExecutable(String program) throws JobFailed {
-        return Stream.of(environment.getOrDefault("PATH", PATH).split(":"))
+        return Stream.of(environment.getOrDefault("PATH", DEFAULT_SEARCH_PATH).split(":"))
                 .map(place -> Path.of(place).resolve(program).toFile())
                 .filter(file -> file.isFile() && file.canExecute())
                 .findFirst()

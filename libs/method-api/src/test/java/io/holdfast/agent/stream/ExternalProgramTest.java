@@ -33,7 +33,10 @@ class ExternalProgramTest {
     void itHasNothingOfTheAgentsEnvironment() throws IOException {
         assertThat(ExternalProgram.of("env").withEnv("A", "b").runForText(monitor, "").lines())
                 .containsExactlyInAnyOrder(
-                        "A=b", "LANG=C.UTF-8", "TZ=UTC", "PATH=" + ExternalProgram.PATH);
+                        "A=b",
+                        "LANG=C.UTF-8",
+                        "TZ=UTC",
+                        "PATH=" + ExternalProgram.DEFAULT_SEARCH_PATH);
     }
 
     @Test

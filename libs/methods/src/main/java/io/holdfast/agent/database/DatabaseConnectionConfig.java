@@ -131,7 +131,7 @@ final class DatabaseConnectionConfig {
                 .withEnv(
                         "PATH",
                         get("programs").map(folder -> folder + ":").orElse("")
-                                + ExternalProgram.PATH)
+                                + ExternalProgram.DEFAULT_SEARCH_PATH)
                 .runAs(get("run-as").orElse(userIfRoot(defaultUser)));
     }
 

@@ -187,7 +187,7 @@ record MariaDbClientRunner(
 
     /** Escapes a database name that Holdfast generated, for use as a GRANT pattern. */
     static String grantPattern(String database) {
-        return quoted(database).replace("_", "\\_");
+        return quoteIdentifier(database).replace("_", "\\_");
     }
 
     String tempAccount() {
@@ -217,12 +217,12 @@ record MariaDbClientRunner(
                                 user.tempAccount()));
     }
 
-    static String quoted(String name) {
+    static String quoteIdentifier(String name) {
         return '`' + name.replace("`", "``") + '`';
     }
 
-    /** The reverse of {@link #quoted}, also for ANSI quotes. A bare name stays. */
-    static String unquoted(String name) {
+    /** The reverse of {@link #quoteIdentifier}, also for ANSI quotes. A bare name stays. */
+    static String unquoteIdentifier(String name) {
         String quote = name.substring(0, 1);
         return "`\"".contains(quote)
                 ? name.substring(1, name.length() - 1).replace(quote + quote, quote)
@@ -233,7 +233,8 @@ record MariaDbClientRunner(
     static String quotedAccount(String account) {
         int at = account.lastIndexOf('@');
         String host = account.substring(at + 1);
-        return quoted(account.substring(0, at)) + (host.isEmpty() ? "" : "@" + quoted(host));
+        return quoteIdentifier(account.substring(0, at))
+                + (host.isEmpty() ? "" : "@" + quoteIdentifier(host));
     }
 
     /** Omits the password. */

@@ -58,7 +58,7 @@ record MariaDbCodeDefinition(
                 .replaceAll(escape ->
                         Matcher.quoteReplacement(
                                 Character.toString(
-                                        MariaDbRowDumper.unescaped(escape.group(1).charAt(0)))));
+                                        MariaDbRowDumper.unescape(escape.group(1).charAt(0)))));
     }
 
     Kind kind() {

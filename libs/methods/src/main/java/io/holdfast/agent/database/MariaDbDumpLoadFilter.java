@@ -130,6 +130,6 @@ final class MariaDbDumpLoadFilter implements LineFilterStream.Filter {
         // A trigger is dumped as it was typed, perhaps with its name on a later line.
         return name == null
                 ? "of unknown name"
-                : MariaDbClientRunner.unquoted(LineFilterStream.fromRaw(name));
+                : MariaDbClientRunner.unquoteIdentifier(LineFilterStream.fromRaw(name));
     }
 }

@@ -40,7 +40,7 @@ public final class MariaDbDumpRewriter implements LineFilterStream.Filter {
         return Pattern.compile(
                 "(?<![\\w$.`'\"@-])(?:%s|\"%2$s\"|%2$s)\\."
                         .formatted(
-                                Pattern.quote(MariaDbClientRunner.quoted(name)),
+                                Pattern.quote(MariaDbClientRunner.quoteIdentifier(name)),
                                 Pattern.quote(name)));
     }
 

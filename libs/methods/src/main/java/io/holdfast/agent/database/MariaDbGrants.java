@@ -17,9 +17,9 @@ final class MariaDbGrants {
                     "(GRANT|REVOKE) (.+?) ON (\\*|NAME)\\.(\\*|NAME) (?:TO|FROM) (NAME|\\S+)"
                             .replace("NAME", "`(?:[^`]|``)*+`"));
     private static final Pattern LIKE_PART = Pattern.compile("\\\\?(.)");
-    private static final String ANY = "*";
+    private static final String WILDCARD = "*";
 
-    /** Database and table are quoted, or {@link #ANY}. */
+    /** Database and table are quoted, or {@link #WILDCARD}. */
     private record Grant(Set<String> privileges, String database, String table, String grantee) {
         boolean has(String privilege) {
             return privileges.contains(privilege) || privileges.contains("ALL PRIVILEGES");
@@ -46,8 +46,8 @@ final class MariaDbGrants {
 
     /** Whether the privilege is global, and not partially revoked for the database. */
     boolean hasGlobal(String privilege, String database) {
-        return filterByTarget(grants, ANY, ANY).anyMatch(grant -> grant.has(privilege))
-                && filterByTarget(revokes, MariaDbClientRunner.quoted(database), ANY)
+        return filterByTarget(grants, WILDCARD, WILDCARD).anyMatch(grant -> grant.has(privilege))
+                && filterByTarget(revokes, MariaDbClientRunner.quoteIdentifier(database), WILDCARD)
                         .noneMatch(grant -> grant.has(privilege));
     }
 
@@ -59,9 +59,9 @@ final class MariaDbGrants {
         Map<String, Boolean> byPattern = new HashMap<>();
         Map<String, Boolean> byName = new HashMap<>();
         for (Grant grant : grants) {
-            String pattern = MariaDbClientRunner.unquoted(grant.database());
-            if (grant.table().equals(ANY)
-                    && !grant.database().equals(ANY)
+            String pattern = MariaDbClientRunner.unquoteIdentifier(grant.database());
+            if (grant.table().equals(WILDCARD)
+                    && !grant.database().equals(WILDCARD)
                     && matchesLike(database, pattern)) {
                 (pattern.replace("\\", "").equals(database) ? byName : byPattern)
                         .merge(grant.grantee(), grant.has(privilege), Boolean::logicalAnd);
@@ -75,8 +75,8 @@ final class MariaDbGrants {
         return hasOnDatabase(privilege, database)
                 || filterByTarget(
                                 grants,
-                                MariaDbClientRunner.quoted(database),
-                                MariaDbClientRunner.quoted(table))
+                                MariaDbClientRunner.quoteIdentifier(database),
+                                MariaDbClientRunner.quoteIdentifier(table))
                         .anyMatch(grant -> grant.has(privilege));
     }
 
@@ -85,9 +85,9 @@ final class MariaDbGrants {
      * by it.
      */
     String grantPattern(String database) {
-        String quoted = MariaDbClientRunner.quoted(database);
+        String quoted = MariaDbClientRunner.quoteIdentifier(database);
         return grants.stream()
-                .filter(grant -> grant.table().equals(ANY))
+                .filter(grant -> grant.table().equals(WILDCARD))
                 .map(Grant::database)
                 .filter(pattern -> pattern.replace("\\", "").equals(quoted))
                 .findFirst()

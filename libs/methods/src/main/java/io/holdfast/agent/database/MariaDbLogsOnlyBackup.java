@@ -19,7 +19,7 @@ final class MariaDbLogsOnlyBackup {
     private Optional<String> warning = Optional.empty();
 
     /** @throws JobFailed the dump's failure, if there are no logs to store either */
-    void add(MariaDbClientRunner server, String database, DumpWriter dump, JobFailed failure)
+    void storeLogs(MariaDbClientRunner server, String database, DumpWriter dump, JobFailed failure)
             throws IOException {
         Optional<MariaDbBinlogs> logs = MariaDbBinlogs.of(server, database, dump.monitor());
         StoredDump before =

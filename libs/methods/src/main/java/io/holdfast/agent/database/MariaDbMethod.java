@@ -77,7 +77,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                                 new JobFailed(
                                         failure.getMessage()
                                                 + ". To fetch its logs for --until, back it up alone, with --source"))
-                        .add(server, database, dump, failure);
+                        .storeLogs(server, database, dump, failure);
             }
         };
     }
@@ -116,7 +116,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         }
         Optional<Instant> until = PitrLogs.targetTime(output);
         return stored -> {
-            stored.requireTrusted(RestoreUndoLog.UNTRUSTED_DUMP_RISK);
+            stored.requireTrusted(RestoreUndoLog.UNTRUSTED_DUMP_MESSAGE);
             MariaDbClientRunner server = server(output);
             SharedServerGuard.requireNoOtherDatabases(stored, output, server::userDatabases);
             try (RestoreUndoLog restore = new RestoreUndoLog(stored)) {

@@ -40,7 +40,8 @@ record MariaDbObject(Kind kind, String name) {
                         kind.isPackage() ? "ORACLE" : "",
                         LineFilterStream.toRaw(
                                 template.formatted(
-                                        kind.keyword(), MariaDbClientRunner.quoted(name))));
+                                        kind.keyword(),
+                                        MariaDbClientRunner.quoteIdentifier(name))));
     }
 
     String dropStatement() {

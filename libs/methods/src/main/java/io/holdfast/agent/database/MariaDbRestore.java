@@ -1,6 +1,6 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.MariaDbClientRunner.quoted;
+import static io.holdfast.agent.database.MariaDbClientRunner.quoteIdentifier;
 
 import io.holdfast.agent.database.MariaDbEventDisabler.Change;
 import io.holdfast.agent.database.MariaDbObject.Kind;
@@ -112,7 +112,7 @@ final class MariaDbRestore {
     private void createDatabase(String database, String collation) throws IOException {
         server.sql(
                 undoLog.uncancellableMonitor(),
-                "CREATE DATABASE " + quoted(database) + " COLLATE '" + collation + "'");
+                "CREATE DATABASE " + quoteIdentifier(database) + " COLLATE '" + collation + "'");
         undoLog.onFailure(
                 "Database " + database,
                 uncancellable -> {
@@ -122,7 +122,7 @@ final class MariaDbRestore {
                                 new MariaDbStoredCodeDao(server, database, uncancellable);
                         code.drop(code.list());
                     } finally {
-                        server.sql(uncancellable, "DROP DATABASE " + quoted(database));
+                        server.sql(uncancellable, "DROP DATABASE " + quoteIdentifier(database));
                     }
                 });
     }
@@ -266,8 +266,8 @@ final class MariaDbRestore {
                         one.kind() == Kind.EVENT
                                 ? MariaDbEventDisabler.rewriteStatus(sql, events)
                                 : sql.replace(
-                                        quoted(stagingDatabase),
-                                        LineFilterStream.toRaw(quoted(target)))));
+                                        quoteIdentifier(stagingDatabase),
+                                        LineFilterStream.toRaw(quoteIdentifier(target)))));
         return code;
     }
 

@@ -77,7 +77,8 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
                                                         hex(
                                                                 "SELECT * FROM "
                                                                         + MariaDbClientRunner
-                                                                                .quoted(view))))
+                                                                                .quoteIdentifier(
+                                                                                        view))))
                         .failures()
                         .keySet());
     }

@@ -138,7 +138,8 @@ final class MariaDbRowDumper extends BlockInputStream {
         script.append(
                 lockTables && !tables.isEmpty()
                         ? tables.stream()
-                                .map(one -> MariaDbClientRunner.quoted(one.name()) + " READ")
+                                .map(one ->
+                                        MariaDbClientRunner.quoteIdentifier(one.name()) + " READ")
                                 .collect(Collectors.joining(", ", "LOCK TABLES ", ";\n"))
                         : "START TRANSACTION WITH CONSISTENT SNAPSHOT; SAVEPOINT s;\n");
         script.append(
@@ -238,7 +239,7 @@ final class MariaDbRowDumper extends BlockInputStream {
                 return;
             }
             if (kind.isHex()) {
-                HexFormat.of().toHexDigits(out, (byte) (b == '\\' ? unescaped(readByte()) : b));
+                HexFormat.of().toHexDigits(out, (byte) (b == '\\' ? unescape(readByte()) : b));
                 continue;
             }
             switch (b) {
@@ -251,7 +252,7 @@ final class MariaDbRowDumper extends BlockInputStream {
     }
 
     /** The byte that the client prints as a backslash and this letter. */
-    static int unescaped(int letter) {
+    static int unescape(int letter) {
         return switch (letter) {
             case '0' -> 0;
             case 't' -> '\t';

@@ -1,6 +1,6 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.MariaDbClientRunner.quoted;
+import static io.holdfast.agent.database.MariaDbClientRunner.quoteIdentifier;
 
 import com.google.common.collect.Maps;
 import io.holdfast.agent.database.MariaDbObject.Kind;
@@ -140,7 +140,7 @@ final class MariaDbStagingSwap {
     }
 
     private static String qualify(String database, String table) {
-        return quoted(database) + "." + quoted(table);
+        return quoteIdentifier(database) + "." + quoteIdentifier(table);
     }
 
     private List<Move> planMoves(String from, String to) throws IOException {
@@ -267,18 +267,19 @@ final class MariaDbStagingSwap {
                         target,
                         "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'SEQUENCE'");
         List<String> steps = new ArrayList<>();
-        sequences.forEach(
-                name -> steps.add("CREATE SEQUENCE " + stagingDatabase + "." + quoted(name)));
+        sequences.forEach(name ->
+                steps.add("CREATE SEQUENCE " + stagingDatabase + "." + quoteIdentifier(name)));
         for (List<String> column : defaults) {
             steps.add(
                     "ALTER TABLE %s ALTER %s SET DEFAULT (%s)"
                             .formatted(
-                                    quoted(column.get(0)),
-                                    quoted(column.get(1)),
-                                    column.get(2).replace(quoted(stagingDatabase) + ".", "")));
+                                    quoteIdentifier(column.get(0)),
+                                    quoteIdentifier(column.get(1)),
+                                    column.get(2)
+                                            .replace(quoteIdentifier(stagingDatabase) + ".", "")));
         }
-        sequences.forEach(
-                name -> steps.add("DROP SEQUENCE " + stagingDatabase + "." + quoted(name)));
+        sequences.forEach(name ->
+                steps.add("DROP SEQUENCE " + stagingDatabase + "." + quoteIdentifier(name)));
         executeInTarget("SET system_versioning_alter_history = KEEP; " + String.join("; ", steps));
     }
 }

@@ -141,7 +141,7 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
                     functions.stream()
                             .map(name ->
                                     "ALTER FUNCTION "
-                                            + MariaDbClientRunner.quoted(name)
+                                            + MariaDbClientRunner.quoteIdentifier(name)
                                             + " SQL SECURITY "
                                             + security)
                             .toList();

@@ -1,6 +1,6 @@
 package io.holdfast.agent.database;
 
-import static io.holdfast.agent.database.MariaDbClientRunner.quoted;
+import static io.holdfast.agent.database.MariaDbClientRunner.quoteIdentifier;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -73,7 +73,7 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
     record Column(String name, Kind kind) {
         /** Selects a null flag and the value, because the client prints NULL and 'NULL' alike. */
         private String selectExpression() {
-            String column = quoted(name);
+            String column = quoteIdentifier(name);
             return column
                     + " IS NULL, "
                     + switch (kind) {
@@ -167,15 +167,15 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
                         columns.stream()
                                 .map(c -> ", " + c.selectExpression())
                                 .collect(Collectors.joining()),
-                        quoted(name),
+                        quoteIdentifier(name),
                         hasHistory ? " FOR SYSTEM_TIME ALL" : "");
     }
 
     String insertPrefix() {
         String names =
                 columns.stream()
-                        .map(c -> quoted(c.name()))
+                        .map(c -> quoteIdentifier(c.name()))
                         .collect(Collectors.joining(", ", " (", ")"));
-        return "INSERT INTO " + quoted(name) + (isPlain ? "" : names) + " VALUES (";
+        return "INSERT INTO " + quoteIdentifier(name) + (isPlain ? "" : names) + " VALUES (";
     }
 }

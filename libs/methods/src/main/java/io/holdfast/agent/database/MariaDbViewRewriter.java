@@ -20,7 +20,7 @@ final class MariaDbViewRewriter {
      * @param tables the database's tables and views, needed to distinguish {@code from shop.t} from {@code extract(year from shop.day)}
      */
     static String renameDatabase(String create, String from, String to, Set<String> tables) {
-        String old = LineFilterStream.toRaw(MariaDbClientRunner.quoted(from));
+        String old = LineFilterStream.toRaw(MariaDbClientRunner.quoteIdentifier(from));
         return TOKEN.matcher(create)
                 .replaceAll(token ->
                         Matcher.quoteReplacement(
@@ -28,7 +28,7 @@ final class MariaDbViewRewriter {
                                                 && startsWithDatabase(token, tables)
                                         ? create.substring(token.start(), token.start("first"))
                                                 + LineFilterStream.toRaw(
-                                                        MariaDbClientRunner.quoted(to))
+                                                        MariaDbClientRunner.quoteIdentifier(to))
                                                 + create.substring(token.end("first"), token.end())
                                         : token.group()));
     }
@@ -39,6 +39,7 @@ final class MariaDbViewRewriter {
                 || (name.group("from") != null
                         && second != null
                         && tables.contains(
-                                MariaDbClientRunner.unquoted(LineFilterStream.fromRaw(second))));
+                                MariaDbClientRunner.unquoteIdentifier(
+                                        LineFilterStream.fromRaw(second))));
     }
 }

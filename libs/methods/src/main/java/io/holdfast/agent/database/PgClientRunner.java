@@ -171,7 +171,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
                 .toList();
     }
 
-    static String quoted(String name) {
+    static String quoteIdentifier(String name) {
         return '"' + name.replace("\"", "\"\"") + '"';
     }
 

@@ -118,7 +118,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
             postgres.sql(
                     monitor,
                     "CREATE DATABASE %1$s TEMPLATE template0 %2$s; REVOKE ALL ON DATABASE %1$s FROM PUBLIC"
-                            .formatted(PgClientRunner.quoted(name), options));
+                            .formatted(PgClientRunner.quoteIdentifier(name), options));
         } catch (JobFailed e) {
             throw new JobFailed(
                     "Nothing was restored: the server cannot create a database like the original. If it lacks the locale, install that and restart the server. "
@@ -130,9 +130,9 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
         postgres.sql(
                 monitor,
                 "ALTER DATABASE "
-                        + PgClientRunner.quoted(name)
+                        + PgClientRunner.quoteIdentifier(name)
                         + " RENAME TO "
-                        + PgClientRunner.quoted(target.name()));
+                        + PgClientRunner.quoteIdentifier(target.name()));
     }
 
     /**
@@ -152,7 +152,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
     }
 
     void drop(JobMonitor monitor) throws IOException {
-        postgres.sql(monitor, expand(DROP_SQL) + PgClientRunner.quoted(name));
+        postgres.sql(monitor, expand(DROP_SQL) + PgClientRunner.quoteIdentifier(name));
     }
 
     /**

@@ -129,7 +129,7 @@ final class PgDatabaseSettings {
                         .toList()) {
             monitor.lacks(
                     "The settings of role %s are skipped: they have more than 64 KiB. To remove them: ALTER ROLE %s IN DATABASE %s RESET ALL"
-                            .formatted(role, role, PgClientRunner.quoted(database)));
+                            .formatted(role, role, PgClientRunner.quoteIdentifier(database)));
         }
         // Streamed: the database's owner chooses how long its settings are.
         try (InputStream script =
@@ -155,9 +155,11 @@ final class PgDatabaseSettings {
                                 PgClientRunner.literal(definition.string("collate")),
                                 PgClientRunner.literal(definition.string("ctype")))
                 + localeProviderClause(postgres.version())
-                + get("owner").map(owner -> " OWNER " + PgClientRunner.quoted(owner)).orElse("")
+                + get("owner")
+                        .map(owner -> " OWNER " + PgClientRunner.quoteIdentifier(owner))
+                        .orElse("")
                 + tablespace(postgres, target)
-                        .map(name -> " TABLESPACE " + PgClientRunner.quoted(name))
+                        .map(name -> " TABLESPACE " + PgClientRunner.quoteIdentifier(name))
                         .orElse("");
     }
 

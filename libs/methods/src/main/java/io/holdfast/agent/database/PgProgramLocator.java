@@ -36,7 +36,9 @@ final class PgProgramLocator {
             if (Files.isExecutable(folder.resolve(name))) {
                 found.add(
                         server.program(name, defaultUser)
-                                .withEnv("PATH", folder + ":" + ExternalProgram.PATH));
+                                .withEnv(
+                                        "PATH",
+                                        folder + ":" + ExternalProgram.DEFAULT_SEARCH_PATH));
             }
         }
         found.add(server.program(name, defaultUser));

@@ -10,18 +10,19 @@ import java.util.regex.Pattern;
  * 11 an error begins with {@code [archiver]}, later with {@code error:}. Its further lines have no prefix.
  */
 final class PgRestoreErrorParser implements ProgramOutput.Listener {
-    private static final String PREFIX = "pg_restore: ";
+    private static final String LINE_PREFIX = "pg_restore: ";
     private static final Pattern TOC_ENTRY_LINE =
             Pattern.compile(
-                    PREFIX
+                    LINE_PREFIX
                             + "(?:\\[archiver(?: \\(db\\))?] Error )?from TOC entry \\d+; \\d+ \\d+ (.*) \\S*");
     private static final Pattern ERROR_LINE =
             Pattern.compile(
-                    PREFIX
+                    LINE_PREFIX
                             + "(?:error:|\\[archiver(?: \\(db\\))?](?! Error while)) (?:could not execute query: )?(.*)",
                     Pattern.DOTALL);
     private static final Pattern SUMMARY_LINE =
-            Pattern.compile("(?:" + PREFIX + "warning|WARNING): errors ignored on restore: (\\d+)");
+            Pattern.compile(
+                    "(?:" + LINE_PREFIX + "warning|WARNING): errors ignored on restore: (\\d+)");
     private static final int MAX_ERROR_CHARS = 600;
 
     /** Handles an error; throwing aborts the restore. */
@@ -44,7 +45,7 @@ final class PgRestoreErrorParser implements ProgramOutput.Listener {
     public void onLine(String line) throws JobFailed {
         allErrorsHandled = false;
         Matcher summary = SUMMARY_LINE.matcher(line);
-        if (!line.startsWith(PREFIX) && !summary.matches()) {
+        if (!line.startsWith(LINE_PREFIX) && !summary.matches()) {
             if (!error.isEmpty() && error.length() < MAX_ERROR_CHARS) {
                 error.append(' ').append(line.strip());
             }

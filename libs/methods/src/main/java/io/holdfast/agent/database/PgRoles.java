@@ -87,7 +87,7 @@ final class PgRoles {
             if (detailed) {
                 planRole(role, existing);
             } else if (!existing.has(role.string())) {
-                missingRoles.add(PgClientRunner.quoted(role.string()));
+                missingRoles.add(PgClientRunner.quoteIdentifier(role.string()));
                 warnings.add(
                         "Role "
                                 + quoteIfNeeded(role.string())
@@ -119,7 +119,7 @@ final class PgRoles {
     private void planRole(JsonView role, JsonView existing) {
         String name = role.string("name");
         if (!existing.has(name)) {
-            missingRoles.add(PgClientRunner.quoted(name));
+            missingRoles.add(PgClientRunner.quoteIdentifier(name));
             role.list("statements").forEach(statement -> statements.add(statement.string()));
             warnings.add(
                     "Role "
@@ -136,9 +136,9 @@ final class PgRoles {
             if (!existing.has(name) || !existing.has(group)) {
                 statements.add(
                         "GRANT "
-                                + PgClientRunner.quoted(group)
+                                + PgClientRunner.quoteIdentifier(group)
                                 + " TO "
-                                + PgClientRunner.quoted(name)
+                                + PgClientRunner.quoteIdentifier(name)
                                 + grantOptions(membership));
             } else if (existing.list(name).stream()
                     .noneMatch(held -> held.string().equals(group))) {
@@ -162,7 +162,7 @@ final class PgRoles {
     }
 
     private static String quoteIfNeeded(String name) {
-        return name.matches("[a-z_][a-z0-9_]*") ? name : PgClientRunner.quoted(name);
+        return name.matches("[a-z_][a-z0-9_]*") ? name : PgClientRunner.quoteIdentifier(name);
     }
 
     boolean hasMissingRoles() {

@@ -55,7 +55,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                     "Choose a backup with --at. For point-in-time restores, back up the source pgbase://main");
         }
         return stored -> {
-            stored.requireTrusted(RestoreUndoLog.UNTRUSTED_DUMP_RISK);
+            stored.requireTrusted(RestoreUndoLog.UNTRUSTED_DUMP_MESSAGE);
             return load(DatabaseConnectionConfig.of(home, name(), output), output, stored);
         };
     }

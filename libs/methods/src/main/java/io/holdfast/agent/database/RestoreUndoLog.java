@@ -12,7 +12,7 @@ import java.util.HexFormat;
 /** The undo log of one database restore. Closing an unfinished restore runs the undo actions in reverse order. */
 final class RestoreUndoLog implements AutoCloseable {
     /** The reason given for refusing an untrusted dump. */
-    static final String UNTRUSTED_DUMP_RISK =
+    static final String UNTRUSTED_DUMP_MESSAGE =
             "A malicious dump can take over the server that loads it, with all its databases";
 
     /** The target flag that skips objects that cannot be created. */

@@ -53,9 +53,9 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
                         .orElse(
                                 identifier.location().endsWith(".qcow2")
                                         ? QemuImage.QCOW2
-                                        : QemuImage.RAW);
+                                        : QemuImage.RAW_FORMAT);
         Optional<String> correction =
-                List.of(QemuImage.RAW, QemuImage.QCOW2).contains(format)
+                List.of(QemuImage.RAW_FORMAT, QemuImage.QCOW2).contains(format)
                         ? DatabaseNames.correction(name(), identifier.location())
                         : Optional.of("Write format:raw or format:qcow2");
         if (correction.isPresent()) {
@@ -148,7 +148,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         boolean exists = Files.exists(image.path());
         Path path = exists ? image.path().toRealPath() : image.path();
         boolean isDevice = exists && BlockFile.isDevice(path);
-        boolean isRaw = image.format().equals(QemuImage.RAW);
+        boolean isRaw = image.format().equals(QemuImage.RAW_FORMAT);
         if (!isRaw && (isDevice || stored.note(INNER_FORMAT_KEY).isPresent())) {
             throw JobFailed.refusal(
                     (isDevice ? path + " is a device" : "This backup has the bytes of a qcow2 file")

@@ -19,14 +19,14 @@ import java.util.UUID;
  */
 record GuestCheckpoints(
         LibvirtHost host, String uuid, Map<String, QemuImage> images, JobMonitor monitor) {
-    private static final String PREFIX = "holdfast-";
+    private static final String NAME_PREFIX = "holdfast-";
 
     static String newName() {
-        return PREFIX + UUID.randomUUID();
+        return NAME_PREFIX + UUID.randomUUID();
     }
 
     private static boolean isOurs(String name) {
-        return name.matches(PREFIX + "[-0-9a-f]+");
+        return name.matches(NAME_PREFIX + "[-0-9a-f]+");
     }
 
     private List<String> listOwnCheckpoints() throws IOException {

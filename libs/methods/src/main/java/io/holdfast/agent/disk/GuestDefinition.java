@@ -112,7 +112,7 @@ final class GuestDefinition {
                                 value(disk, "target/@dev"),
                                 Optional.of(value(disk, "driver/@type"))
                                         .filter(type -> !type.isEmpty())
-                                        .orElse(QemuImage.RAW),
+                                        .orElse(QemuImage.RAW_FORMAT),
                                 value(disk, "source/@file | source/@dev"),
                                 value(disk, "source/@pool"),
                                 value(disk, "source/@volume"),

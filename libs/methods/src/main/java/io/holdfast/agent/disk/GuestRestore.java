@@ -73,7 +73,7 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
         }
         Path xml = newFile("guest", ".xml");
         if (!stored.dryRun()) {
-            write(images, state);
+            writeGuestFiles(images, state);
             DurableFile.writePrivate(xml, guest.xml().getBytes(StandardCharsets.UTF_8));
             if (defineGuest) {
                 define(xml, tpm, guest.value("uuid"));
@@ -208,7 +208,7 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
     }
 
     /** Writes all files, or none. */
-    private void write(Map<String, Path> images, Map<GuestStateFile, Path> state)
+    private void writeGuestFiles(Map<String, Path> images, Map<GuestStateFile, Path> state)
             throws IOException {
         List<Path> undo = new ArrayList<>();
         try {

@@ -88,7 +88,7 @@ record ImageRestorer(StoredDump stored, String stream) {
     }
 
     private void writeContents(QemuImage image) throws IOException {
-        if (image.format().equals(QemuImage.RAW)) {
+        if (image.format().equals(QemuImage.RAW_FORMAT)) {
             try (RandomAccessFile file = new RandomAccessFile(image.path().toFile(), "rw")) {
                 file.setLength(stored.imageBytes(stream));
             }

@@ -21,7 +21,7 @@ import java.util.concurrent.locks.LockSupport;
  * @param path absolute, so that it is taken for neither an option nor a protocol
  */
 record QemuImage(Path path, String format) {
-    static final String RAW = "raw";
+    static final String RAW_FORMAT = "raw";
     static final String QCOW2 = "qcow2";
 
     /** Work on an open image. */
@@ -31,7 +31,7 @@ record QemuImage(Path path, String format) {
 
     /** Refuses a format whose programs are not installed. */
     static void requirePrograms(String format) throws JobFailed {
-        if (!format.equals(RAW)) {
+        if (!format.equals(RAW_FORMAT)) {
             var _ = ExternalProgram.of("qemu-img").executable();
             var _ = ExternalProgram.of("qemu-nbd").executable();
         }
@@ -60,7 +60,7 @@ record QemuImage(Path path, String format) {
 
     /** This image and its backing files. */
     List<Path> backingChain(JobMonitor monitor) throws IOException {
-        if (format.equals(RAW)) {
+        if (format.equals(RAW_FORMAT)) {
             return List.of(path);
         }
         String text =

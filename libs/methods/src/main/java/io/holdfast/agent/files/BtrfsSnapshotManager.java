@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Creates and removes the snapshots of one agent's jobs. Thread-safe.
  *
- * <p>A snapshot is kept in the folder {@value #FOLDER} at the mount point of its file system, and has its job's id in its name.
+ * <p>A snapshot is kept in the folder {@value #SNAPSHOT_FOLDER} at the mount point of its file system, and has its job's id in its name.
  * Before the agent creates one, it writes the mount point into a file, so that it can remove the snapshot after it was killed.
  *
  * <p>The mount point may belong to a user, who can rename the folder, or put something else in its place. So the agent creates and
@@ -28,10 +28,10 @@ import org.slf4j.LoggerFactory;
  * the job's id.
  */
 final class BtrfsSnapshotManager {
-    static final String FOLDER = ".holdfast-snapshots";
+    static final String SNAPSHOT_FOLDER = ".holdfast-snapshots";
 
     private static final Logger log = LoggerFactory.getLogger(BtrfsSnapshotManager.class);
-    private static final byte[] FOLDER_NAME = RestoreFolderManager.utf8(FOLDER);
+    private static final byte[] FOLDER_NAME = RestoreFolderManager.utf8(SNAPSHOT_FOLDER);
     private static final int OPEN_FOLDER_FLAGS = Posix.O_DIRECTORY | Posix.O_NOFOLLOW;
 
     private final Path journalFolder;
@@ -87,7 +87,7 @@ final class BtrfsSnapshotManager {
                             .formatted(mount);
             case Posix.EPERM, Posix.EACCES ->
                     "this agent may not create a snapshot in %s. It needs the capabilities CAP_FOWNER and CAP_DAC_OVERRIDE"
-                            .formatted(mount.resolve(FOLDER));
+                            .formatted(mount.resolve(SNAPSHOT_FOLDER));
             case BtrfsIoctls.ETXTBSY ->
                     "its subvolume has an active swap file. Give that a subvolume of its own";
             default -> "btrfs at " + mount + " answers: " + e.reason();
@@ -107,7 +107,7 @@ final class BtrfsSnapshotManager {
             int folder = openPrivateFolder(mountFd, FOLDER_NAME);
             if (folder < 0) {
                 throw new IOException(
-                        mount.resolve(FOLDER)
+                        mount.resolve(SNAPSHOT_FOLDER)
                                 + " is not a folder that root alone can reach. Move it away");
             }
             return folder;
@@ -214,7 +214,7 @@ final class BtrfsSnapshotManager {
         if (!problems.isEmpty()) {
             throw new IOException(
                     "a snapshot may be left in %s of %s. The agent tries again when it starts, and before each snapshot, as long as it has the file %s"
-                            .formatted(FOLDER, String.join(", ", problems), journal));
+                            .formatted(SNAPSHOT_FOLDER, String.join(", ", problems), journal));
         }
         Files.deleteIfExists(journal);
     }

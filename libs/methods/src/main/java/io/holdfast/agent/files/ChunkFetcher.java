@@ -86,11 +86,11 @@ final class ChunkFetcher implements AutoCloseable {
     /** After a failure of the sink, the later chunks are dropped. */
     private void deliverOldest(Sink sink) throws IOException {
         Decoding oldest = inFlight.remove();
-        oldest.finish();
+        oldest.awaitAndReleaseDecoder();
         try {
             sink.accept(oldest);
         } catch (IOException | RuntimeException e) {
-            inFlight.forEach(Decoding::finish);
+            inFlight.forEach(Decoding::awaitAndReleaseDecoder);
             inFlight.clear();
             throw e;
         }
@@ -131,7 +131,7 @@ final class ChunkFetcher implements AutoCloseable {
         }
 
         /** Waits for the result, and gives the decoder back. */
-        void finish() {
+        void awaitAndReleaseDecoder() {
             var _ = result.exceptionally(_ -> new byte[0]).join();
             sharedDecoders.add(decoder);
         }

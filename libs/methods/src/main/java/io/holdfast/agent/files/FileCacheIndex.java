@@ -108,10 +108,10 @@ final class FileCacheIndex {
         }
 
         void copyFirst(Builder other, int entries) {
-            Iterables.limit(other.added(), entries).forEach(this::add);
+            Iterables.limit(other.addedEntries(), entries).forEach(this::add);
         }
 
-        private StoredStrings added() {
+        private StoredStrings addedEntries() {
             return new StoredStrings(entries, 0, entries.size());
         }
 
@@ -123,7 +123,7 @@ final class FileCacheIndex {
             out.write(head);
             try (ExternalSorter sorter =
                     new ExternalSorter(scratchFolder, ExternalSorter.MEMORY_BYTES)) {
-                added().forEach(sorter::add);
+                addedEntries().forEach(sorter::add);
                 for (Iterator<byte[]> each = sorter.sorted(); each.hasNext(); ) {
                     byte[] entry = each.next().clone();
                     entry[0] ^= Byte.MIN_VALUE;

@@ -25,11 +25,11 @@ import java.util.function.Consumer;
 
 /**
  * Lists a data piece in name order, each folder before its contents. Folders that are too deep to restore or have invalid names
- * are listed without contents; a final entry of type {@value #CLOSED} gives their number as its size.
+ * are listed without contents; a final entry of type {@value #CLOSED_FOLDERS_TYPE} gives their number as its size.
  */
 public final class PieceListingJob {
     /** The type of the final entry that counts the folders whose contents were not listed. */
-    public static final String CLOSED = "closed";
+    public static final String CLOSED_FOLDERS_TYPE = "closed";
 
     /** The heap limit for all nested folders that are open at once. */
     static final long MAX_HELD_BYTES = Runtime.getRuntime().maxMemory() / 4;
@@ -123,7 +123,11 @@ public final class PieceListingJob {
                 }
             }
             if (closed > 0) {
-                entries.accept(ListEntry.newBuilder().setType(CLOSED).setSize(closed).build());
+                entries.accept(
+                        ListEntry.newBuilder()
+                                .setType(CLOSED_FOLDERS_TYPE)
+                                .setSize(closed)
+                                .build());
             }
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());

@@ -67,7 +67,7 @@ public final class ClientBudgets {
     }
 
     ClientBudget of(PeerIdentity peer) {
-        return peer.role().equals(PeerIdentity.AGENT)
+        return peer.role().equals(PeerIdentity.AGENT_ROLE)
                 ? of(peer.id())
                 : nodeBudgets.computeIfAbsent(peer, _ -> new ClientBudget(this, false));
     }

@@ -43,7 +43,7 @@ final class ErrorRedactor extends ClientVisibleFrames.ForwardingFrames {
      */
     static StatusRuntimeException toStatus(PeerIdentity peer, Throwable thrown) {
         StatusRuntimeException unredacted = RpcErrors.fromHandler(thrown);
-        if (!peer.role().equals(PeerIdentity.AGENT)) {
+        if (!peer.role().equals(PeerIdentity.AGENT_ROLE)) {
             return unredacted;
         }
         if (thrown instanceof StoreException.Full && thrown.getCause() != null) {

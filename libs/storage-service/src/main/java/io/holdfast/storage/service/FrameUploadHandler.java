@@ -93,7 +93,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         this.alarms = alarms;
         this.budget = sessions.budgets.of(peer);
         this.peer = peer;
-        this.isAgent = peer.role().equals(PeerIdentity.AGENT);
+        this.isAgent = peer.role().equals(PeerIdentity.AGENT_ROLE);
         this.replies = replies;
         replies.setOnCancelHandler(this::onCancelled);
         replies.setOnCloseHandler(this::end); // also after an Error

@@ -78,7 +78,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class GcService extends CollectorGrpc.CollectorImplBase implements AutoCloseable {
     /** The peer roles that may call this service. */
-    public static final Set<String> ROLES = Set.of(PeerIdentity.NODE);
+    public static final Set<String> ROLES = Set.of(PeerIdentity.NODE_ROLE);
 
     /** The maximum number of ids in one request. */
     public static final int MAX_IDS = 100_000;
@@ -373,7 +373,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
             throws IOException {
         GcEffect effect;
         try {
-            effect = store.mark(order, expired, ended).getLast();
+            effect = store.runMarkPhase(order, expired, ended).getLast();
         } catch (IOException | RuntimeException e) {
             setMarkFailed(true);
             throw e;

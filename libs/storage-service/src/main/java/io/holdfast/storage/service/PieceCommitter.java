@@ -214,7 +214,7 @@ final class PieceCommitter {
 
     /** Performs this member's part of a commit that another member coordinates. */
     ProveShareReply proveShare(ProveShareRequest request) throws IOException {
-        PeerIdentity.requireCallerRole(Set.of(PeerIdentity.STORAGE), "the proof of a share");
+        PeerIdentity.requireCallerRole(Set.of(PeerIdentity.STORAGE_ROLE), "the proof of a share");
         PeerIdentity asking = PeerIdentity.current();
         var _ =
                 request.getKeep()

@@ -97,16 +97,16 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     /** The peer roles that may call this service. */
     public static final Set<String> ROLES =
             Set.of(
-                    PeerIdentity.AGENT,
-                    PeerIdentity.NODE,
-                    PeerIdentity.STORAGE,
-                    PeerIdentity.OPERATOR);
+                    PeerIdentity.AGENT_ROLE,
+                    PeerIdentity.NODE_ROLE,
+                    PeerIdentity.STORAGE_ROLE,
+                    PeerIdentity.OPERATOR_ROLE);
 
-    private static final Set<String> AGENT_ROLES = Set.of(PeerIdentity.AGENT);
+    private static final Set<String> AGENT_ROLES = Set.of(PeerIdentity.AGENT_ROLE);
     private static final Set<String> REPLICATION_ROLES =
-            Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE);
+            Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE);
     private static final Set<String> INVENTORY_ROLES =
-            Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE, PeerIdentity.OPERATOR);
+            Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE, PeerIdentity.OPERATOR_ROLE);
     private static final Set<Purpose> BACKUP_PURPOSES = Set.of(Purpose.BACKUP);
     static final Set<Purpose> WRITE_PURPOSES = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
 
@@ -607,7 +607,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     private PieceReply piece(PieceRequest request) throws IOException {
         contextCheck.acceptStale(request.getContext());
         PeerIdentity.requireCallerRole(
-                Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE), "a backup by its id");
+                Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE), "a backup by its id");
         ChunkId id = WireCodec.chunkId(request.getHeader());
         if (!store.holdsPiece(id)) {
             throw new StoreException.Missing("No backup " + id + " was committed here");

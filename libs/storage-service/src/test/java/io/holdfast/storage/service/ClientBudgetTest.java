@@ -18,8 +18,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class ClientBudgetTest {
     private static final long DISK = 1_000_000;
-    private static final PeerIdentity BUSY = peer(PeerIdentity.AGENT, "busy");
-    private static final PeerIdentity NODE = peer(PeerIdentity.STORAGE, "d1");
+    private static final PeerIdentity BUSY = peer(PeerIdentity.AGENT_ROLE, "busy");
+    private static final PeerIdentity NODE = peer(PeerIdentity.STORAGE_ROLE, "d1");
 
     private long nanos;
     private long free = DISK;

@@ -226,14 +226,14 @@ class CompromisedAgentTest extends StorageContract {
         StorageSession session = evil.openSession(job, INPUT, Purpose.RESTORE, ticket);
         var _ = evil.read(session, TestFrames.id(piece.header()));
         var _ = evil.read(session, TestFrames.id(piece.node()));
-        TlsMaterial his = PKI.member(PeerIdentity.AGENT, "evil");
+        TlsMaterial his = PKI.member(PeerIdentity.AGENT_ROLE, "evil");
         ManagedChannel narrow =
                 NettyChannelBuilder.forAddress("127.0.0.1", host.port())
                         .sslContext(
                                 GrpcSslContexts.forClient()
                                         .keyManager(his.keyManager())
                                         .trustManager(
-                                                his.trustManager(Set.of(PeerIdentity.STORAGE)))
+                                                his.trustManager(Set.of(PeerIdentity.STORAGE_ROLE)))
                                         .build())
                         .flowControlWindow(1 << 16)
                         .build();
@@ -280,7 +280,7 @@ class CompromisedAgentTest extends StorageContract {
     }
 
     private StorageClient evil() {
-        return client(PeerIdentity.AGENT, "evil");
+        return client(PeerIdentity.AGENT_ROLE, "evil");
     }
 
     private void assertAlarm(String kind) {
@@ -312,10 +312,10 @@ class CompromisedAgentTest extends StorageContract {
         assertAlarm(SecurityAlarmSink.IMPOSSIBLE_EPOCH);
         assertAlarm(SecurityAlarmSink.FOREIGN_EPOCH);
         epoch.set(new Epoch(5_000, Site.DR));
-        refused(() -> client(PeerIdentity.NODE, "d1").status(), ErrorDetail.Code.REFUSED);
+        refused(() -> client(PeerIdentity.NODE_ROLE, "d1").status(), ErrorDetail.Code.REFUSED);
         epoch.set(TWO);
-        client(PeerIdentity.STORAGE, "d1").status();
-        client(PeerIdentity.OPERATOR, "ann").status();
+        client(PeerIdentity.STORAGE_ROLE, "d1").status();
+        client(PeerIdentity.OPERATOR_ROLE, "ann").status();
         assertThat(EpochGuard.open(guard.file()).max()).isEqualTo(ONE);
         epoch.set(ONE);
         backup(agent());
@@ -339,7 +339,7 @@ class CompromisedAgentTest extends StorageContract {
                         good.toBuilder().clearChain().build(),
                         JobTickets.sign(
                                 backupTicket(1, "evil").build(),
-                                PKI.member(PeerIdentity.AGENT, "evil")),
+                                PKI.member(PeerIdentity.AGENT_ROLE, "evil")),
                         sign(backupTicket(1, "victim")),
                         sign(backupTicket(1, "evil").setStorage("s2")),
                         sign(backupTicket(2, "evil")),
@@ -522,7 +522,7 @@ class CompromisedAgentTest extends StorageContract {
         putAll(evil(), session, List.of(frame));
         BlockingQueue<Object> heard = new LinkedBlockingQueue<>();
         StreamObserver<ReadRequest> read =
-                StorageGrpc.newStub(channel(PeerIdentity.AGENT, "evil"))
+                StorageGrpc.newStub(channel(PeerIdentity.AGENT_ROLE, "evil"))
                         .read(
                                 new StreamObserver<>() {
                                     @Override
@@ -585,7 +585,8 @@ class CompromisedAgentTest extends StorageContract {
     void ofLongCertificatesItReadsNone() throws Exception {
         byte[] padded =
                 Arrays.copyOf(
-                        PKI.member(PeerIdentity.NODE, "l1").chain().get(0).getEncoded(), 9_000);
+                        PKI.member(PeerIdentity.NODE_ROLE, "l1").chain().get(0).getEncoded(),
+                        9_000);
         Ticket ticket =
                 sign(backupTicket(1, "evil")).toBuilder()
                         .setChain(0, ByteString.copyFrom(padded))
@@ -603,7 +604,7 @@ class CompromisedAgentTest extends StorageContract {
         assertThat(refused(() -> putAll(evil, session, frames), ErrorDetail.Code.FULL))
                 .hasMessageContaining("No space left for this client")
                 .hasMessageNotContaining("50");
-        StorageClient node = client(PeerIdentity.NODE, "d1");
+        StorageClient node = client(PeerIdentity.NODE_ROLE, "d1");
         putAll(node, node.openReplicationSession(new UUID(8, 9)), frames);
         store.freeBytes = 70_000;
         putAll(evil, session, frames);
@@ -746,7 +747,7 @@ class CompromisedAgentTest extends StorageContract {
     /** What it stores goes to the other site, too, whose disk may be smaller. */
     @Test
     void theOtherSiteLeavesItsNodeSomeRoom() throws Exception {
-        StorageClient node = client(PeerIdentity.NODE, "d1");
+        StorageClient node = client(PeerIdentity.NODE_ROLE, "d1");
         StorageSession session = node.openReplicationSession(new UUID(8, 9));
         List<byte[]> frames = List.of(TestFrames.data(1, 1_000));
         store.freeBytes = 25_000;
@@ -1004,7 +1005,7 @@ class CompromisedAgentTest extends StorageContract {
                     }
                 };
         host =
-                GrpcServerHost.builder(PKI.member(PeerIdentity.STORAGE, "s1"))
+                GrpcServerHost.builder(PKI.member(PeerIdentity.STORAGE_ROLE, "s1"))
                         .listen(new InetSocketAddress("127.0.0.1", 0))
                         .service(
                                 () -> ServerInterceptors.intercept(service, noRoom),
@@ -1026,7 +1027,7 @@ class CompromisedAgentTest extends StorageContract {
     /** Once parsed they take forty times their size, and the JDK keeps them. */
     @Test
     void aLongChainIsRefusedWhereverItIsShown() {
-        var evil = PKI.member(PeerIdentity.AGENT, "evil");
+        var evil = PKI.member(PeerIdentity.AGENT_ROLE, "evil");
         var padded = new ArrayList<>(evil.chain());
         padded.addAll(Collections.nCopies(40, evil.root()));
         assertThatThrownBy(() -> evil.verifyPeer(padded))

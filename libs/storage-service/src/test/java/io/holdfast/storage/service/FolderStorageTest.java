@@ -159,7 +159,7 @@ class FolderStorageTest extends StorageContract {
 
     @Test
     void fillerFromTheOtherSiteIsAcknowledgedAndDropped() throws Exception {
-        StorageClient node = client(PeerIdentity.STORAGE, "d1");
+        StorageClient node = client(PeerIdentity.STORAGE_ROLE, "d1");
         byte[] chunk = TestFrames.data(1, 100);
         putAll(
                 node,
@@ -174,7 +174,7 @@ class FolderStorageTest extends StorageContract {
     @Test
     void theStatusTellsNothingOfSpareRoom() {
         var reply =
-                StorageGrpc.newBlockingStub(channel(PeerIdentity.STORAGE, "d1"))
+                StorageGrpc.newBlockingStub(channel(PeerIdentity.STORAGE_ROLE, "d1"))
                         .storeStatus(
                                 StoreStatusRequest.newBuilder()
                                         .setContext(WireCodec.context(PKI.cluster, ONE))

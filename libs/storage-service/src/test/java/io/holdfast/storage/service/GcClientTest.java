@@ -66,15 +66,15 @@ class GcClientTest {
                     }
                 };
         try (GrpcServerHost host =
-                GrpcServerHost.builder(member(PeerIdentity.STORAGE, "d1"))
+                GrpcServerHost.builder(member(PeerIdentity.STORAGE_ROLE, "d1"))
                         .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(endless, Set.of(PeerIdentity.NODE))
+                        .service(endless, Set.of(PeerIdentity.NODE_ROLE))
                         .start()) {
             ManagedChannel channel =
                     GrpcTls.channel(
                             Endpoint.of("127.0.0.1", host.port()),
-                            member(PeerIdentity.NODE, "l1"),
-                            Set.of(PeerIdentity.STORAGE));
+                            member(PeerIdentity.NODE_ROLE, "l1"),
+                            Set.of(PeerIdentity.STORAGE_ROLE));
             try {
                 GcClient client =
                         new GcClient(

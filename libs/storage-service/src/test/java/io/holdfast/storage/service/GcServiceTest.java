@@ -91,7 +91,7 @@ class GcServiceTest {
                         new FolderChunkStore.Options(
                                 1 << 20, new GcState.Config(Duration.ZERO, Duration.ofMinutes(5))));
         open.add(store);
-        TlsMaterial tls = PKI.member(PeerIdentity.STORAGE, "s1");
+        TlsMaterial tls = PKI.member(PeerIdentity.STORAGE_ROLE, "s1");
         EpochGuard guard = EpochGuard.create(folder.resolve("epoch"), ONE);
         StoreVerifier verifier =
                 new StoreVerifier(
@@ -126,7 +126,7 @@ class GcServiceTest {
                                 PoolTaskService.ROLES)
                         .start();
         open.add(host::abort);
-        leader = new GcClient(channel(PeerIdentity.NODE), this::context);
+        leader = new GcClient(channel(PeerIdentity.NODE_ROLE), this::context);
     }
 
     private io.holdfast.agent.proto.v1.RequestContext context() {
@@ -142,7 +142,7 @@ class GcServiceTest {
                 GrpcTls.channel(
                         Endpoint.of("127.0.0.1", to.port()),
                         PKI.member(role, "x"),
-                        Set.of(PeerIdentity.STORAGE));
+                        Set.of(PeerIdentity.STORAGE_ROLE));
         open.add(channel::shutdownNow);
         return channel;
     }
@@ -215,7 +215,7 @@ class GcServiceTest {
     /** Its first member knows no tasks, as one of 0.2. */
     private PoolTaskClient task(String role) throws Exception {
         GrpcServerHost old =
-                GrpcServerHost.builder(PKI.member(PeerIdentity.STORAGE, "s0"))
+                GrpcServerHost.builder(PKI.member(PeerIdentity.STORAGE_ROLE, "s0"))
                         .listen(new InetSocketAddress("127.0.0.1", 0))
                         .service(new CollectorGrpc.CollectorImplBase() {}, GcService.ROLES)
                         .start();
@@ -236,7 +236,7 @@ class GcServiceTest {
     private GcClient.Work asTask(PoolTaskRequest.Builder order) throws Exception {
         UUID id = UUID.randomUUID();
         UUID run = UUID.randomUUID();
-        PoolTaskClient task = task(PeerIdentity.NODE);
+        PoolTaskClient task = task(PeerIdentity.NODE_ROLE);
         Waits.await()
                 .until(() -> {
                     task.begin(id, order, Map.of(HERE, run));
@@ -277,7 +277,8 @@ class GcServiceTest {
                         .until(
                                 () -> {
                                     PoolTaskClient asked =
-                                            task(PeerIdentity.NODE).verify(run, List.of(), false);
+                                            task(PeerIdentity.NODE_ROLE)
+                                                    .verify(run, List.of(), false);
                                     return asked.verifyProgress(HERE)
                                             .filter(StoreVerifier.Progress::ended)
                                             .map(_ -> asked);
@@ -293,7 +294,7 @@ class GcServiceTest {
     void theGridBringsNeitherAnEpochNorAnOldOrderAndOnlyNodesBeginTasks() throws Exception {
         ChunkId piece = put(1);
         assertThat(
-                        task(PeerIdentity.STORAGE)
+                        task(PeerIdentity.STORAGE_ROLE)
                                 .begin(UUID.randomUUID(), markTask(piece), Map.of())
                                 .runsAt(HERE))
                 .isFalse();
@@ -449,7 +450,7 @@ class GcServiceTest {
 
     @Test
     void onlyNodesOrder() {
-        GcClient agent = new GcClient(channel(PeerIdentity.AGENT), this::context);
+        GcClient agent = new GcClient(channel(PeerIdentity.AGENT_ROLE), this::context);
         assertThatThrownBy(
                         () -> agent.mark(UUID.randomUUID(), order(), Set.of(), EndedJobPieces.NONE))
                 .isInstanceOf(RemoteException.Refused.class);
@@ -491,7 +492,7 @@ class GcServiceTest {
         ChunkId gone = put(1);
         StorageClient reader =
                 new StorageClient(
-                        channel(PeerIdentity.STORAGE),
+                        channel(PeerIdentity.STORAGE_ROLE),
                         this::context,
                         StorageClient.Options.DEFAULT);
         StorageSession session = reader.openReplicationSession(UUID.randomUUID());

@@ -64,7 +64,7 @@ class LongLinkTest {
     private StorageSession session;
 
     private void start(int readStreams) throws Exception {
-        TlsMaterial tls = StorageContract.PKI.member(PeerIdentity.STORAGE, "s1");
+        TlsMaterial tls = StorageContract.PKI.member(PeerIdentity.STORAGE_ROLE, "s1");
         store = FolderChunkStore.open(folder.resolve("store"), FolderChunkStore.Options.DEFAULT);
         open.add(store);
         StorageService service =
@@ -95,8 +95,8 @@ class LongLinkTest {
         ManagedChannel channel =
                 GrpcTls.channel(
                         Endpoint.of("127.0.0.1", host.port()),
-                        StorageContract.PKI.member(PeerIdentity.STORAGE, "d1"),
-                        Set.of(PeerIdentity.STORAGE));
+                        StorageContract.PKI.member(PeerIdentity.STORAGE_ROLE, "d1"),
+                        Set.of(PeerIdentity.STORAGE_ROLE));
         open.add(channel::shutdownNow);
         client =
                 new StorageClient(

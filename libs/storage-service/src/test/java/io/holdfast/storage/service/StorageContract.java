@@ -76,8 +76,8 @@ abstract class StorageContract {
     static final String OUTPUT = "127.10.11.44:6543?WRITE:IP:127.10.11.45,dedupe?/mtree/backup/c";
     static final String INPUT = "127.10.11.44:6543?READ:IP:127.10.11.45,dedupe?/mtree/backup/c";
     static final TestPki PKI = new TestPki();
-    private static final TlsMaterial NODE = PKI.member(PeerIdentity.NODE, "l1");
-    private static final TlsMaterial STORAGE = PKI.member(PeerIdentity.STORAGE, "s1");
+    private static final TlsMaterial NODE = PKI.member(PeerIdentity.NODE_ROLE, "l1");
+    private static final TlsMaterial STORAGE = PKI.member(PeerIdentity.STORAGE_ROLE, "s1");
 
     @TempDir Path folder;
     final List<AutoCloseable> open = new ArrayList<>();
@@ -132,7 +132,7 @@ abstract class StorageContract {
                 GrpcTls.channel(
                         Endpoint.of("127.0.0.1", host.port()),
                         PKI.member(role, id),
-                        Set.of(PeerIdentity.STORAGE));
+                        Set.of(PeerIdentity.STORAGE_ROLE));
         open.add(channel::shutdownNow);
         return channel;
     }
@@ -150,7 +150,7 @@ abstract class StorageContract {
     }
 
     StorageClient agent() {
-        return client(PeerIdentity.AGENT, "c1");
+        return client(PeerIdentity.AGENT_ROLE, "c1");
     }
 
     StorageSession backup(StorageClient client) throws RemoteException {
@@ -159,7 +159,7 @@ abstract class StorageContract {
 
     /** The other site's storage, which reads whatever is there. */
     StorageClient other() {
-        return client(PeerIdentity.STORAGE, "d1");
+        return client(PeerIdentity.STORAGE_ROLE, "d1");
     }
 
     /** A session of agent c1 for the piece of a seed. */
@@ -237,7 +237,7 @@ abstract class StorageContract {
     void aFrameIsKnownOnceItIsDurable() throws Exception {
         List<byte[]> frames = List.of(TestFrames.data(1, 100), TestFrames.data(2, 100));
         List<ChunkId> ids = frames.stream().map(TestFrames::id).toList();
-        StorageClient evil = client(PeerIdentity.AGENT, "evil");
+        StorageClient evil = client(PeerIdentity.AGENT_ROLE, "evil");
         StorageSession session =
                 evil.openSession(
                         new UUID(8, 2), OUTPUT, Purpose.BACKUP, sign(backupTicket(2, "evil")));
@@ -330,7 +330,7 @@ abstract class StorageContract {
         assertThat(got).isEqualTo(order);
         assertThat(client.read(restore, TestFrames.id(piece.header()))).isEqualTo(piece.header());
 
-        StorageClient node = client(PeerIdentity.NODE, "l1");
+        StorageClient node = client(PeerIdentity.NODE_ROLE, "l1");
         StoredPiece stored = node.findPiece(TestFrames.id(piece.header())).orElseThrow();
         assertThat(stored.header().frame()).isEqualTo(piece.header());
         assertThat(stored.store()).isEqualTo(store.incarnation());
@@ -462,13 +462,13 @@ abstract class StorageContract {
     @Test
     void rolesAreChecked() {
         StorageClient agent = agent();
-        StorageClient node = client(PeerIdentity.NODE, "l1");
+        StorageClient node = client(PeerIdentity.NODE_ROLE, "l1");
         refused(
                 () -> agent.openReplicationSession(UUID.randomUUID()),
                 ErrorDetail.Code.UNAUTHORIZED);
         refused(() -> backup(node), ErrorDetail.Code.UNAUTHORIZED);
         refused(agent::status, ErrorDetail.Code.UNAUTHORIZED);
-        for (String other : List.of(PeerIdentity.AGENT, "operator")) {
+        for (String other : List.of(PeerIdentity.AGENT_ROLE, "operator")) {
             refused(
                     () -> client(other, "x").findPiece(TestFrames.id(TestFrames.data(1, 9))),
                     ErrorDetail.Code.UNAUTHORIZED);
@@ -499,7 +499,7 @@ abstract class StorageContract {
     @Test
     void aNodesHigherEpochIsObeyedDurably() throws Exception {
         epoch.set(TWO);
-        client(PeerIdentity.NODE, "d1").status();
+        client(PeerIdentity.NODE_ROLE, "d1").status();
         assertThat(EpochGuard.open(guard.file()).max()).isEqualTo(TWO);
         epoch.set(ONE);
         refused(() -> backup(agent()), ErrorDetail.Code.STALE_EPOCH);
@@ -558,7 +558,7 @@ abstract class StorageContract {
                         throw new IOException(e);
                     }
                 };
-        StorageClient client = client(PeerIdentity.AGENT, "c1", 300_000);
+        StorageClient client = client(PeerIdentity.AGENT_ROLE, "c1", 300_000);
         StorageSession session = backup(client);
         AtomicLong sent = new AtomicLong();
         try (StorageClient.PutStream put = client.put(session)) {
@@ -676,7 +676,7 @@ abstract class StorageContract {
         assertThat(
                         refused(
                                 () ->
-                                        client(PeerIdentity.AGENT, "c2")
+                                        client(PeerIdentity.AGENT_ROLE, "c2")
                                                 .missing(
                                                         first,
                                                         List.of(
@@ -735,7 +735,7 @@ abstract class StorageContract {
     /** Whoever had stolen one storage's certificate could keep the other site from deleting anything, for good. */
     @Test
     void aSessionToReplicateEndsAlsoWhileItIsUsed() throws Exception {
-        StorageClient peer = client(PeerIdentity.STORAGE, "d1");
+        StorageClient peer = client(PeerIdentity.STORAGE_ROLE, "d1");
         StorageSession session = peer.openReplicationSession(UUID.randomUUID());
         StorageSession backup = backup(agent());
         List<ChunkId> asked = List.of(TestFrames.id(TestFrames.data(1, 9)));
@@ -757,7 +757,7 @@ abstract class StorageContract {
         UUID operation = UUID.randomUUID();
         StorageClient client =
                 new StorageClient(
-                        channel(PeerIdentity.AGENT, "c1"),
+                        channel(PeerIdentity.AGENT_ROLE, "c1"),
                         () -> WireCodec.context(PKI.cluster, ONE, operation),
                         StorageClient.Options.DEFAULT);
         assertThat(backup(client)).isEqualTo(backup(client));
@@ -769,7 +769,7 @@ abstract class StorageContract {
     @Test
     void malformedUnaryRequestsAreRefused() throws Exception {
         StorageGrpc.StorageBlockingStub stub =
-                StorageGrpc.newBlockingStub(channel(PeerIdentity.AGENT, "c1"))
+                StorageGrpc.newBlockingStub(channel(PeerIdentity.AGENT_ROLE, "c1"))
                         .withDeadlineAfter(20, TimeUnit.SECONDS);
         ByteString session = WireCodec.bytes(backup(agent()).id());
         var context = WireCodec.context(PKI.cluster, ONE);
@@ -853,7 +853,7 @@ abstract class StorageContract {
         assertThat(((RemoteException.Refused) RpcErrors.of(absent)).code())
                 .isEqualTo(ErrorDetail.Code.NOT_FOUND);
         StorageGrpc.StorageBlockingStub node =
-                StorageGrpc.newBlockingStub(channel(PeerIdentity.NODE, "l1"))
+                StorageGrpc.newBlockingStub(channel(PeerIdentity.NODE_ROLE, "l1"))
                         .withDeadlineAfter(20, TimeUnit.SECONDS);
         StatusRuntimeException negative =
                 catchThrowableOfType(
@@ -872,7 +872,7 @@ abstract class StorageContract {
     ErrorDetail.Code putting(PutRequest... requests) throws Exception {
         CompletableFuture<ErrorDetail.Code> outcome = new CompletableFuture<>();
         StreamObserver<PutRequest> stream =
-                StorageGrpc.newStub(channel(PeerIdentity.AGENT, "c1")).put(observer(outcome));
+                StorageGrpc.newStub(channel(PeerIdentity.AGENT_ROLE, "c1")).put(observer(outcome));
         for (PutRequest request : requests) {
             stream.onNext(request);
         }
@@ -963,7 +963,7 @@ abstract class StorageContract {
         build.accept(request);
         CompletableFuture<ErrorDetail.Code> outcome = new CompletableFuture<>();
         StreamObserver<ReadRequest> stream =
-                StorageGrpc.newStub(channel(PeerIdentity.AGENT, "c1"))
+                StorageGrpc.newStub(channel(PeerIdentity.AGENT_ROLE, "c1"))
                         .read(StorageContract.<ReadReply>observer(outcome));
         stream.onNext(request.build());
         stream.onCompleted();
@@ -978,7 +978,8 @@ abstract class StorageContract {
         List<byte[]> frames = List.of(TestFrames.data(1, 50), TestFrames.data(2, 50));
         putAll(client, session, frames);
         for (boolean together : new boolean[] {false, true}) {
-            var read = StorageGrpc.newBlockingV2Stub(channel(PeerIdentity.STORAGE, "d1")).read();
+            var read =
+                    StorageGrpc.newBlockingV2Stub(channel(PeerIdentity.STORAGE_ROLE, "d1")).read();
             read.write(
                     ReadRequest.newBuilder()
                             .setContext(WireCodec.context(PKI.cluster, ONE))
@@ -998,7 +999,7 @@ abstract class StorageContract {
         byte[] held = TestFrames.data(1, 50);
         putAll(client, session, List.of(held));
         ByteString bits =
-                StorageGrpc.newBlockingStub(channel(PeerIdentity.AGENT, "c1"))
+                StorageGrpc.newBlockingStub(channel(PeerIdentity.AGENT_ROLE, "c1"))
                         .withDeadlineAfter(20, TimeUnit.SECONDS)
                         .have(
                                 HaveRequest.newBuilder()

@@ -88,7 +88,7 @@ class UploadGrantsTest {
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             try {
                 for (int n = 0; n < 12; n++) {
-                    StorageClient client = storage.client(PeerIdentity.AGENT, "a" + n);
+                    StorageClient client = storage.client(PeerIdentity.AGENT_ROLE, "a" + n);
                     StorageSession session = open(client, "a" + n);
                     int seed = 10 * n;
                     List<byte[]> frames =
@@ -137,11 +137,15 @@ class UploadGrantsTest {
                                             StorageContract.PKI.cluster, StorageContract.ONE))
                             .setSession(
                                     WireCodec.bytes(
-                                            open(storage.client(PeerIdentity.AGENT, agent), agent)
+                                            open(
+                                                            storage.client(
+                                                                    PeerIdentity.AGENT_ROLE, agent),
+                                                            agent)
                                                     .id()))
                             .setSequence(1)
                             .build();
-            requests = StorageGrpc.newStub(storage.channel(PeerIdentity.AGENT, agent)).put(this);
+            requests =
+                    StorageGrpc.newStub(storage.channel(PeerIdentity.AGENT_ROLE, agent)).put(this);
         }
 
         RawPut ask(int bytes) {

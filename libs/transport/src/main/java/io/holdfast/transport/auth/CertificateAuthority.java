@@ -475,7 +475,7 @@ public final class CertificateAuthority {
                                         + cluster),
                         publicKey);
         List<GeneralName> names =
-                new ArrayList<>(uris(identity.uri(), role.equals(PeerIdentity.OPERATOR)));
+                new ArrayList<>(uris(identity.uri(), role.equals(PeerIdentity.OPERATOR_ROLE)));
         for (String host : hosts) {
             boolean address = host.indexOf(':') >= 0 || IPV4.matcher(host).matches();
             names.add(new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host));

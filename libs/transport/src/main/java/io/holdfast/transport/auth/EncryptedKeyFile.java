@@ -26,7 +26,7 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * A passphrase-encrypted private key file: one PEM block {@value #LABEL} of
+ * A passphrase-encrypted private key file: one PEM block {@value #PEM_LABEL} of
  *
  * <pre>
  * offset  bytes  what
@@ -52,7 +52,7 @@ public final class EncryptedKeyFile {
                             + "-----([^-]*)-----END "
                             + KEYRING_LABEL
                             + "-----");
-    static final String LABEL = "HOLDFAST SEALED KEY";
+    static final String PEM_LABEL = "HOLDFAST SEALED KEY";
 
     private static final int MAGIC = 0x4846534b;
     private static final int SALT_BYTES = 16;
@@ -65,7 +65,7 @@ public final class EncryptedKeyFile {
     /** Writes the file, mode 0600, durably. The caller wipes the passphrase. */
     static void write(Path file, PrivateKey key, char[] passphrase, SecureRandom random)
             throws IOException {
-        Pem.writeSecret(file, LABEL, seal(key, passphrase, Argon2id.Cost.DEFAULT, random));
+        Pem.writeSecret(file, PEM_LABEL, seal(key, passphrase, Argon2id.Cost.DEFAULT, random));
     }
 
     /** Returns a function that encrypts this key under a keyring's master secret. */
@@ -85,11 +85,11 @@ public final class EncryptedKeyFile {
 
     /** Returns a key file's text with its keyring replaced by a newer revision. */
     public static String withKeyring(Path file, Keyring keyring) throws IOException {
-        return text(Pem.readBlock(file, LABEL), keyring);
+        return text(Pem.readBlock(file, PEM_LABEL), keyring);
     }
 
     private static String text(byte[] sealed, Keyring keyring) {
-        return Pem.block(LABEL, sealed) + Pem.block(KEYRING_LABEL, keyring.bytes());
+        return Pem.block(PEM_LABEL, sealed) + Pem.block(KEYRING_LABEL, keyring.bytes());
     }
 
     /**
@@ -144,7 +144,7 @@ public final class EncryptedKeyFile {
      * @throws IOException if the file is missing or malformed
      */
     static PrivateKey read(Path file, char[] passphrase) throws IOException, WrongPassphrase {
-        byte[] sealed = Pem.readBlock(file, LABEL);
+        byte[] sealed = Pem.readBlock(file, PEM_LABEL);
         PassphraseSpellings.Opener<PrivateKey, IOException> opener =
                 with -> open(sealed, file, with);
         try {

@@ -31,7 +31,7 @@ import java.util.UUID;
  */
 public final class RequestContextCheck {
     private static final Set<String> EPOCH_FOLLOWER_ROLES =
-            Set.of(PeerIdentity.AGENT, PeerIdentity.PORTAL);
+            Set.of(PeerIdentity.AGENT_ROLE, PeerIdentity.PORTAL_ROLE);
 
     private final UUID cluster;
     private final EpochGuard epochGuard;
@@ -116,7 +116,9 @@ public final class RequestContextCheck {
 
     /** Returns the role that may announce new epochs in a namespace. */
     static String epochAuthorityRole(EpochNamespace namespace) {
-        return namespace == EpochNamespace.DRILL ? PeerIdentity.REHEARSAL : PeerIdentity.NODE;
+        return namespace == EpochNamespace.DRILL
+                ? PeerIdentity.REHEARSAL_ROLE
+                : PeerIdentity.NODE_ROLE;
     }
 
     private void requirePossible(Epoch epoch, PeerIdentity from) {

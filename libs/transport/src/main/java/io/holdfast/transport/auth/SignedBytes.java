@@ -66,7 +66,7 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
                         text,
                         verifier,
                         rights -> rights.isOwner() || rights.maySomewhere(Permission.RESTORE));
-        if (!signer.role().equals(PeerIdentity.OPERATOR)) {
+        if (!signer.role().equals(PeerIdentity.OPERATOR_ROLE)) {
             throw new CertificateException(signer + " has signed it, who is not a person");
         }
     }
@@ -85,7 +85,7 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
         PeerIdentity signer = verifier.verifyPeer(certificates);
         // Grants need restore permission for some client or group; for statements, the caller
         // checks more.
-        if (signer.role().equals(PeerIdentity.OPERATOR)
+        if (signer.role().equals(PeerIdentity.OPERATOR_ROLE)
                 && !hasRequiredRights.test(CertifiedRights.of(certificates.getFirst()))) {
             throw new CertificateException(signer + " has signed it, without restore permission");
         }
@@ -102,7 +102,7 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
     public void requireOperator(String purpose, ByteString bytes, TlsMaterial verifier)
             throws GeneralSecurityException {
         PeerIdentity signer = verify(purpose, bytes, verifier);
-        if (!signer.role().equals(PeerIdentity.OPERATOR)) {
+        if (!signer.role().equals(PeerIdentity.OPERATOR_ROLE)) {
             throw new CertificateException(signer + " has signed it, who is not an operator");
         }
     }
@@ -112,7 +112,7 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
             throws GeneralSecurityException {
         PeerIdentity signer = verify(purpose, bytes, verifier);
         X509Certificate certificate = CertificateChainParser.parse(chain.getFirst().toByteArray());
-        if (!signer.role().equals(PeerIdentity.OPERATOR)
+        if (!signer.role().equals(PeerIdentity.OPERATOR_ROLE)
                 || !CertifiedRights.of(certificate).may(Permission.ADMINISTER)) {
             throw new CertificateException(signer + " has signed it, who is not an administrator");
         }

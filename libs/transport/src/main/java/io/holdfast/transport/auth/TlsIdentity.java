@@ -18,7 +18,7 @@ public record TlsIdentity(TlsMaterial tls) implements Identity {
     /** A pool of connections with this identity, to be shared by the clients of many nodes. */
     public static HttpClient newHttpClient(TlsMaterial tls) {
         return HttpClient.newBuilder()
-                .sslContext(tls.sslContext(Set.of(PeerIdentity.NODE)))
+                .sslContext(tls.sslContext(Set.of(PeerIdentity.NODE_ROLE)))
                 .connectTimeout(CONNECT_TIMEOUT)
                 .version(HttpClient.Version.HTTP_1_1)
                 .build();
@@ -36,7 +36,7 @@ public record TlsIdentity(TlsMaterial tls) implements Identity {
 
     @Override
     public boolean isOperator() {
-        return tls.identity().role().equals(PeerIdentity.OPERATOR);
+        return tls.identity().role().equals(PeerIdentity.OPERATOR_ROLE);
     }
 
     @Override

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /** The node's side of roaming agents' connections: tracks the attached agents and requests tunnels from them. Thread-safe. */
 public final class DialInService implements BindableService, DialInGrpc.AsyncService {
     /** The roles that may call this service. */
-    public static final Set<String> ROLES = Set.of(PeerIdentity.AGENT);
+    public static final Set<String> ROLES = Set.of(PeerIdentity.AGENT_ROLE);
 
     /** Shorter than the caller's ten-second proxy timeout. */
     private static final Duration TUNNEL_OPEN_TIMEOUT = Duration.ofSeconds(8);

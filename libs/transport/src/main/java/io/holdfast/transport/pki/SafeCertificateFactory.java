@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SafeCertificateFactory extends CertificateFactorySpi {
     private static final String PROVIDER_NAME = "Holdfast";
-    private static final String TYPE = "X.509";
-    private static final String DASHES = "-----";
+    private static final String CERTIFICATE_TYPE = "X.509";
+    private static final String PEM_DASHES = "-----";
 
     private final CertificateFactory delegate;
 
@@ -40,7 +40,10 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
     public static void install() {
         try {
             Security.insertProviderAt(
-                    new First(new SafeCertificateFactory(CertificateFactory.getInstance(TYPE))), 1);
+                    new First(
+                            new SafeCertificateFactory(
+                                    CertificateFactory.getInstance(CERTIFICATE_TYPE))),
+                    1);
         } catch (CertificateException e) {
             throw new IllegalStateException("This JDK reads no certificates", e);
         }
@@ -55,7 +58,7 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
                     new Service(
                             this,
                             "CertificateFactory",
-                            TYPE,
+                            CERTIFICATE_TYPE,
                             PROVIDER_NAME,
                             List.of("X509"),
                             Map.of()) {
@@ -94,14 +97,15 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
                 return readSequence(in);
             }
             StringBuilder text = new StringBuilder().append((char) first);
-            if (!readThrough(DASHES + "BEGIN ", in, text) || !readThrough(DASHES, in, text)) {
+            if (!readThrough(PEM_DASHES + "BEGIN ", in, text)
+                    || !readThrough(PEM_DASHES, in, text)) {
                 return null;
             }
             text.setLength(0);
-            if (!readThrough(DASHES + "END ", in, text)) {
+            if (!readThrough(PEM_DASHES + "END ", in, text)) {
                 throw new CertificateException("A block of PEM has no end");
             }
-            String body = text.substring(0, text.lastIndexOf(DASHES));
+            String body = text.substring(0, text.lastIndexOf(PEM_DASHES));
             var _ = readThrough("\n", in, text);
             InputStream der = new ByteArrayInputStream(Base64.getMimeDecoder().decode(body));
             if (der.read() != DerValidator.SEQUENCE) {

@@ -61,7 +61,7 @@ final class BoundedMessageParser implements ClientInterceptor {
         MethodDescriptor<A, B> delegate = method.getMethodDescriptor();
         return ServerMethodDefinition.create(
                 delegate.toBuilder(
-                                bounded(delegate.getRequestMarshaller()),
+                                boundedMarshaller(delegate.getRequestMarshaller()),
                                 delegate.getResponseMarshaller())
                         .build(),
                 method.getServerCallHandler());
@@ -75,7 +75,7 @@ final class BoundedMessageParser implements ClientInterceptor {
                 next.newCall(
                         method.toBuilder(
                                         method.getRequestMarshaller(),
-                                        bounded(method.getResponseMarshaller()))
+                                        boundedMarshaller(method.getResponseMarshaller()))
                                 .build(),
                         options)) {
             @Override
@@ -93,7 +93,7 @@ final class BoundedMessageParser implements ClientInterceptor {
     }
 
     @SuppressWarnings("unchecked") // the prototype's parser returns its own type
-    private static <T> Marshaller<T> bounded(Marshaller<T> delegate) {
+    private static <T> Marshaller<T> boundedMarshaller(Marshaller<T> delegate) {
         return delegate instanceof PrototypeMarshaller<T> typed
                         && typed.getMessagePrototype() instanceof Message prototype
                 ? new Bounded<>(

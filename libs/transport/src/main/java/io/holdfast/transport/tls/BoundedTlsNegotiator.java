@@ -79,7 +79,7 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
                                 } else {
                                     closeNow(channel);
                                 }
-                                if (!peer.role().equals(PeerIdentity.AGENT)) {
+                                if (!peer.role().equals(PeerIdentity.AGENT_ROLE)) {
                                     return null;
                                 }
                                 var usage =

@@ -15,7 +15,7 @@ import java.util.Optional;
  * administrator.
  */
 public final class CertifiedRights {
-    private static final String SCHEME = "holdfast:rights:";
+    private static final String URI_PREFIX = "holdfast:rights:";
 
     private CertifiedRights() {}
 
@@ -24,7 +24,7 @@ public final class CertifiedRights {
         return rights.isAdministrator()
                 ? Optional.empty()
                 : Optional.of(
-                        SCHEME + URLEncoder.encode(rights.toString(), StandardCharsets.UTF_8));
+                        URI_PREFIX + URLEncoder.encode(rights.toString(), StandardCharsets.UTF_8));
     }
 
     /**
@@ -33,7 +33,7 @@ public final class CertifiedRights {
      * @throws CertificateException if the rights are malformed or unknown
      */
     public static Rights of(X509Certificate certificate) throws CertificateException {
-        List<String> uris = PeerIdentity.uris(certificate, SCHEME);
+        List<String> uris = PeerIdentity.uris(certificate, URI_PREFIX);
         if (uris.isEmpty()) {
             return Rights.ADMINISTRATOR;
         }
@@ -44,7 +44,8 @@ public final class CertifiedRights {
         try {
             return Rights.parse(
                     URLDecoder.decode(
-                            uris.getFirst().substring(SCHEME.length()), StandardCharsets.UTF_8));
+                            uris.getFirst().substring(URI_PREFIX.length()),
+                            StandardCharsets.UTF_8));
         } catch (IllegalArgumentException e) {
             throw new CertificateException(refused + e.getMessage(), e);
         }

@@ -109,7 +109,7 @@ public final class ChannelCache implements AutoCloseable {
 
     /** Evicts only agent channels: callers request those for each call, but may hold on to the others. */
     private @Nullable CachedChannel evictIfUnused(Key key, CachedChannel cached) {
-        if (key.roles().contains(PeerIdentity.AGENT)
+        if (key.roles().contains(PeerIdentity.AGENT_ROLE)
                 && cached.generation() < currentGeneration() - 1
                 && cached.channel().getState(false) == ConnectivityState.IDLE) {
             cached.channel().shutdown();
@@ -155,8 +155,8 @@ public final class ChannelCache implements AutoCloseable {
     }
 
     private Optional<Instant> revokedUntil(Set<String> roles, String id) {
-        return roles.contains(PeerIdentity.AGENT)
-                ? tls.revocations().revokedUntil(PeerIdentity.AGENT + "/" + id)
+        return roles.contains(PeerIdentity.AGENT_ROLE)
+                ? tls.revocations().revokedUntil(PeerIdentity.AGENT_ROLE + "/" + id)
                 : Optional.empty();
     }
 

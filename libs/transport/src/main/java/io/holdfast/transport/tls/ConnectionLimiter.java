@@ -42,7 +42,7 @@ public final class ConnectionLimiter implements AutoCloseable {
 
     /** These roles act for many clients, so their reconnection rate is not limited. */
     private static final Set<String> SERVER_ROLES =
-            Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE, PeerIdentity.PORTAL);
+            Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE, PeerIdentity.PORTAL_ROLE);
 
     private static final RefusalLogger REFUSAL_LOG =
             new RefusalLogger(LoggerFactory.getLogger(ConnectionLimiter.class), System::nanoTime);
@@ -186,7 +186,9 @@ public final class ConnectionLimiter implements AutoCloseable {
         public boolean authenticate(PeerIdentity identity) {
             return authenticate(
                     identity,
-                    identity.role().equals(PeerIdentity.AGENT) ? MAX_PER_AGENT : MAX_PER_MEMBER);
+                    identity.role().equals(PeerIdentity.AGENT_ROLE)
+                            ? MAX_PER_AGENT
+                            : MAX_PER_MEMBER);
         }
 
         /** Like {@link #authenticate(PeerIdentity)}, with a custom limit on the peer's connections. */

@@ -133,7 +133,7 @@ public final class GrpcTls {
                         .clientAuth(ClientAuth.REQUIRE);
         Set<String> callers = new HashSet<>();
         services.values().forEach(callers::addAll);
-        if (!OpenSsl.isAvailable() && callers.contains(PeerIdentity.AGENT)) {
+        if (!OpenSsl.isAvailable() && callers.contains(PeerIdentity.AGENT_ROLE)) {
             LoggerFactory.getLogger(GrpcTls.class)
                     .warn(
                             "BoringSSL does not load ({}). With the JDK's TLS in its place, a"
@@ -145,7 +145,7 @@ public final class GrpcTls {
         NettyServerBuilder builder =
                 ServerEventLoops.configure(
                                 NettyServerBuilder.forAddress(addresses.get(0)),
-                                callers.contains(PeerIdentity.AGENT))
+                                callers.contains(PeerIdentity.AGENT_ROLE))
                         .protocolNegotiator(
                                 BoundedTlsNegotiator.forServer(
                                         build(ssl),
@@ -184,7 +184,7 @@ public final class GrpcTls {
                         .permitKeepAliveWithoutCalls(true)
                         .fallbackHandlerRegistry(new UnknownMethods())
                         .addTransportFilter(PeerAuthInterceptor.verifyingFilter(tls, enrolled));
-        if (callers.contains(PeerIdentity.STORAGE)) {
+        if (callers.contains(PeerIdentity.STORAGE_ROLE)) {
             builder.initialFlowControlWindow(WINDOW_BYTES);
         }
         for (InetSocketAddress address : addresses.subList(1, addresses.size())) {
@@ -194,7 +194,7 @@ public final class GrpcTls {
         Map<ServerServiceDefinition, Set<String>> definitions = new HashMap<>();
         services.forEach((service, expected) ->
                 definitions.put(
-                        expected.contains(PeerIdentity.AGENT)
+                        expected.contains(PeerIdentity.AGENT_ROLE)
                                 ? BoundedMessageParser.withBoundedRequests(service.bindService())
                                 : service.bindService(),
                         expected));
@@ -247,12 +247,12 @@ public final class GrpcTls {
 
     /** Returns a channel to the agent with this key, regardless of its certificate. Used to renew an expired certificate. */
     public static ManagedChannel channel(Endpoint endpoint, TlsMaterial tls, PublicKey expected) {
-        return channel(endpoint, tls, tls.trustManager(expected), Set.of(PeerIdentity.AGENT));
+        return channel(endpoint, tls, tls.trustManager(expected), Set.of(PeerIdentity.AGENT_ROLE));
     }
 
     private static ManagedChannel channel(
             Endpoint endpoint, TlsMaterial tls, X509ExtendedTrustManager trust, Set<String> roles) {
-        return roles.contains(PeerIdentity.STORAGE)
+        return roles.contains(PeerIdentity.STORAGE_ROLE)
                 ? new MultiConnectionChannel(
                         () -> connection(endpoint, tls, trust, roles, KEEPALIVE_SECONDS))
                 : connection(endpoint, tls, trust, roles, KEEPALIVE_SECONDS);
@@ -260,7 +260,7 @@ public final class GrpcTls {
 
     /** A roaming agent's channel to a node, on which a call stays open for days. */
     public static ManagedChannel dialIn(Endpoint node, TlsMaterial tls) {
-        Set<String> roles = Set.of(PeerIdentity.NODE);
+        Set<String> roles = Set.of(PeerIdentity.NODE_ROLE);
         return connection(node, tls, tls.trustManager(roles), roles, DIAL_IN_KEEPALIVE_SECONDS);
     }
 
@@ -270,7 +270,7 @@ public final class GrpcTls {
             X509ExtendedTrustManager trust,
             Set<String> roles,
             long keepaliveSeconds) {
-        boolean agent = roles.contains(PeerIdentity.AGENT);
+        boolean agent = roles.contains(PeerIdentity.AGENT_ROLE);
         SslContextBuilder ssl =
                 SslContextBuilder.forClient().keyManager(tls.keyManager()).trustManager(trust);
         Reconnecting reconnecting = new Reconnecting(tls);
@@ -279,7 +279,7 @@ public final class GrpcTls {
                 NettyChannelBuilder.forAddress(endpoint.host(), endpoint.requirePort())
                         .sslContext(context)
                         .flowControlWindow(WINDOW_BYTES);
-        if (roles.contains(PeerIdentity.STORAGE)) {
+        if (roles.contains(PeerIdentity.STORAGE_ROLE)) {
             builder.initialFlowControlWindow(WINDOW_BYTES);
         }
         if (agent) {
@@ -293,7 +293,7 @@ public final class GrpcTls {
                         .maxInboundMessageSize(WireCodec.MAX_MESSAGE_BYTES)
                         .keepAliveTime(keepaliveSeconds, TimeUnit.SECONDS)
                         .keepAliveTimeout(
-                                tls.identity().role().equals(PeerIdentity.AGENT)
+                                tls.identity().role().equals(PeerIdentity.AGENT_ROLE)
                                         ? LONG_KEEPALIVE_TIMEOUT_SECONDS
                                         : KEEPALIVE_TIMEOUT_SECONDS,
                                 TimeUnit.SECONDS)

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
  * @param id {@code members}, or the node or operator that holds the CA
  */
 public record IssuerIdentity(UUID cluster, Scope scope, String id) {
-    private static final String SCHEME = "holdfast-issuer:";
+    private static final String URI_PREFIX = "holdfast-issuer:";
     private static final Pattern URI =
             Pattern.compile(
                     "holdfast-issuer://([0-9a-f-]{36})/(members|agents|node|operator)/([A-Za-z0-9._@-]{1,100})");
@@ -45,7 +45,7 @@ public record IssuerIdentity(UUID cluster, Scope scope, String id) {
      * @throws CertificateException when there is none, more than one, or one of unknown form
      */
     public static IssuerIdentity from(X509Certificate certificate) throws CertificateException {
-        List<String> uris = PeerIdentity.uris(certificate, SCHEME);
+        List<String> uris = PeerIdentity.uris(certificate, URI_PREFIX);
         Matcher matcher = URI.matcher(uris.size() == 1 ? uris.get(0) : "");
         if (!matcher.matches()) {
             throw new CertificateException(
@@ -62,15 +62,15 @@ public record IssuerIdentity(UUID cluster, Scope scope, String id) {
     public boolean mayCertify(String role) {
         return switch (scope) {
             case MEMBERS -> true;
-            case AGENTS -> role.equals(PeerIdentity.AGENT);
+            case AGENTS -> role.equals(PeerIdentity.AGENT_ROLE);
             case NODE ->
                     Set.of(
-                                    PeerIdentity.NODE,
-                                    PeerIdentity.STORAGE,
-                                    PeerIdentity.REHEARSAL,
-                                    PeerIdentity.AGENT)
+                                    PeerIdentity.NODE_ROLE,
+                                    PeerIdentity.STORAGE_ROLE,
+                                    PeerIdentity.REHEARSAL_ROLE,
+                                    PeerIdentity.AGENT_ROLE)
                             .contains(role);
-            case OPERATOR -> role.equals(PeerIdentity.OPERATOR);
+            case OPERATOR -> role.equals(PeerIdentity.OPERATOR_ROLE);
         };
     }
 

@@ -158,7 +158,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
             return new ServerCall.Listener<>() {};
         }
         Watched<A, B> watched = new Watched<>(call, peer, tls, this::onCallEnded);
-        if (peer.identity().role().equals(PeerIdentity.AGENT)) {
+        if (peer.identity().role().equals(PeerIdentity.AGENT_ROLE)) {
             openAgentCalls.add(watched);
         }
         try {
@@ -196,7 +196,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
      * @throws StatusRuntimeException UNAVAILABLE if the agent has too many open
      */
     private void acquireCallSlot(PeerIdentity peer) {
-        if (!peer.role().equals(PeerIdentity.AGENT)) {
+        if (!peer.role().equals(PeerIdentity.AGENT_ROLE)) {
             return;
         }
         int open = callCountsByAgent.merge(peer, 1, Integer::sum);
@@ -365,7 +365,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         PeerIdentity peer = verified.identity();
         String service = String.valueOf(call.getMethodDescriptor().getServiceName());
         Set<String> roles = rolesByService.getOrDefault(service, Set.of());
-        if (!roles.contains(peer.role()) && peer.role().equals(PeerIdentity.REHEARSAL)) {
+        if (!roles.contains(peer.role()) && peer.role().equals(PeerIdentity.REHEARSAL_ROLE)) {
             throw RpcErrors.status(
                     ErrorDetail.Code.REHEARSAL,
                     "Refused " + peer + ": service " + service + " is production's, for " + roles,
@@ -377,13 +377,14 @@ final class PeerAuthInterceptor implements ServerInterceptor {
                     "Refused " + peer + ": service " + service + " is for roles " + roles,
                     alarms);
         }
-        if (peer.role().equals(PeerIdentity.OPERATOR) && !verified.rights().isAdministrator()) {
+        if (peer.role().equals(PeerIdentity.OPERATOR_ROLE)
+                && !verified.rights().isAdministrator()) {
             // The catalog and storage services cannot enforce scoped rights.
             throw unauthorized(
                     "Refused %s: of operators, service %s is for administrators"
                             .formatted(peer, service));
         }
-        if (peer.role().equals(PeerIdentity.AGENT) && !tls.revocations().isCurrent()) {
+        if (peer.role().equals(PeerIdentity.AGENT_ROLE) && !tls.revocations().isCurrent()) {
             throw RpcErrors.unavailable(
                     "%s has not read the cluster state since it started, and cannot know whether %s is revoked"
                             .formatted(tls.identity().subject(), peer.subject()),
@@ -396,7 +397,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     /** Returns the error for a call that the peer's role may not make. Raises an alarm for an agent, since no honest one does. */
     static StatusRuntimeException forbidden(
             PeerIdentity peer, String message, SecurityAlarmSink alarms) {
-        if (peer.role().equals(PeerIdentity.AGENT)) {
+        if (peer.role().equals(PeerIdentity.AGENT_ROLE)) {
             alarms.raise(peer.uri(), SecurityAlarmSink.REQUEST, message);
         }
         return unauthorized(message);

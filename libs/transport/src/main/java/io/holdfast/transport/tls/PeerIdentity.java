@@ -25,29 +25,29 @@ import javax.net.ssl.SSLSession;
  */
 public record PeerIdentity(UUID cluster, String role, String id) {
     /** A server node. */
-    public static final String NODE = "node";
+    public static final String NODE_ROLE = "node";
 
     /** A storage that is not part of a node. */
-    public static final String STORAGE = "storage";
+    public static final String STORAGE_ROLE = "storage";
 
     /** A media agent of a client. */
-    public static final String AGENT = "agent";
+    public static final String AGENT_ROLE = "agent";
 
     /** A person or script that uses the command line. */
-    public static final String OPERATOR = "operator";
+    public static final String OPERATOR_ROLE = "operator";
 
     /** The data owners' portal. */
-    public static final String PORTAL = "portal";
+    public static final String PORTAL_ROLE = "portal";
 
     /** A rehearsal's sandbox, which no production service accepts. */
-    public static final String REHEARSAL = "rehearsal";
+    public static final String REHEARSAL_ROLE = "rehearsal";
 
     public static final Set<String> ROLES =
-            Set.of(NODE, STORAGE, AGENT, OPERATOR, PORTAL, REHEARSAL);
+            Set.of(NODE_ROLE, STORAGE_ROLE, AGENT_ROLE, OPERATOR_ROLE, PORTAL_ROLE, REHEARSAL_ROLE);
 
-    /** All roles except {@link #REHEARSAL}. */
+    /** All roles except {@link #REHEARSAL_ROLE}. */
     public static final Set<String> PRODUCTION_ROLES =
-            Set.of(NODE, STORAGE, AGENT, OPERATOR, PORTAL);
+            Set.of(NODE_ROLE, STORAGE_ROLE, AGENT_ROLE, OPERATOR_ROLE, PORTAL_ROLE);
 
     /** The caller's identity, within a gRPC handler of {@link GrpcServerHost}. */
     public static final Context.Key<PeerIdentity> CURRENT = Context.key("holdfast-peer");

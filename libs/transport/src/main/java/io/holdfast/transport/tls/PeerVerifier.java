@@ -137,7 +137,7 @@ final class PeerVerifier {
      */
     private static Rights rights(PeerIdentity identity, List<X509Certificate> path)
             throws CertificateException {
-        if (!identity.role().equals(PeerIdentity.OPERATOR)) {
+        if (!identity.role().equals(PeerIdentity.OPERATOR_ROLE)) {
             return Rights.NONE;
         }
         Rights claimed = CertifiedRights.of(path.getFirst());
@@ -201,7 +201,7 @@ final class PeerVerifier {
             throws CertificateException {
         PeerIdentity peer = PeerIdentity.from(below.getFirst());
         boolean own =
-                peer.role().equals(PeerIdentity.AGENT)
+                peer.role().equals(PeerIdentity.AGENT_ROLE)
                         ? below.size() == 2
                                 && IssuerIdentity.from(below.getLast())
                                         .equals(

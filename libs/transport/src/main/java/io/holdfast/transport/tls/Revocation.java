@@ -81,13 +81,13 @@ public record Revocation(List<String> subjects, Instant until, String text) {
                 RevocationLine.parse(text)
                         .filter(parsed -> parsed.proof().size() > 1)
                         .orElseThrow(() ->
-                                malformed(
+                                formatError(
                                         text,
                                         RevocationLine.MAGIC
                                                 + " CLUSTER UNTIL SUBJECTS SIGNATURE CERTIFICATES"));
         List<String> subjects = line.subjects();
         if (!subjects.stream().allMatch(s -> SUBJECT_PATTERN.matcher(s).matches())) {
-            throw malformed(String.join(",", subjects), "subjects such as node/l1");
+            throw formatError(String.join(",", subjects), "subjects such as node/l1");
         }
         try {
             List<X509Certificate> signer = new ArrayList<>();
@@ -99,7 +99,7 @@ public record Revocation(List<String> subjects, Instant until, String text) {
             Signature signature = Signature.getInstance("SHA256withECDSA");
             signature.initVerify(signer.get(0));
             signature.update(line.said().getBytes(StandardCharsets.US_ASCII));
-            if (!who.role().equals(PeerIdentity.OPERATOR)
+            if (!who.role().equals(PeerIdentity.OPERATOR_ROLE)
                     || !line.cluster().equals(who.cluster().toString())
                     || !signature.verify(Base64.getDecoder().decode(line.proof().getFirst()))) {
                 throw new CertificateException(
@@ -116,11 +116,11 @@ public record Revocation(List<String> subjects, Instant until, String text) {
         } catch (CertificateException e) {
             throw e;
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw malformed(text, "a signed revocation (" + e.getMessage() + ")");
+            throw formatError(text, "a signed revocation (" + e.getMessage() + ")");
         }
     }
 
-    private static FormatException malformed(String text, String expected) {
+    private static FormatException formatError(String text, String expected) {
         return new FormatException(
                 "revocation", text.length() > 100 ? text.substring(0, 100) : text, expected);
     }

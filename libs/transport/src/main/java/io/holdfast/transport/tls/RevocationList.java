@@ -27,7 +27,7 @@ public final class RevocationList implements RevocationLookup {
     /** A revocation dated further ahead is ignored, since it would also revoke every certificate issued until then. */
     private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(10);
 
-    private static final String AGENT_PREFIX = PeerIdentity.AGENT + "/";
+    private static final String AGENT_PREFIX = PeerIdentity.AGENT_ROLE + "/";
     private static final int MAX_REVOCATIONS = 20_000;
     private static final Logger log = LoggerFactory.getLogger(RevocationList.class);
 

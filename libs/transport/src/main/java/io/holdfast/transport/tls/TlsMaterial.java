@@ -268,7 +268,7 @@ public final class TlsMaterial {
                                             PeerIdentity.from(peers.getFirst()).cluster())
                                     .verify(peers, clock.instant());
                     peer.requireValidAt(clock.instant());
-                    requireRole(peer.identity(), Set.of(PeerIdentity.NODE));
+                    requireRole(peer.identity(), Set.of(PeerIdentity.NODE_ROLE));
                 });
         try {
             SSLContext context = SSLContext.getInstance("TLSv1.3");
@@ -420,7 +420,7 @@ public final class TlsMaterial {
 
     /** A key manager that offers this process's key under a single alias. */
     private final class OwnKey extends X509ExtendedKeyManager {
-        private static final String ALIAS = "own";
+        private static final String KEY_ALIAS = "own";
         private final List<X509Certificate> extraCertificates;
 
         OwnKey(List<X509Certificate> extraCertificates) {
@@ -434,12 +434,12 @@ public final class TlsMaterial {
         }
 
         private @Nullable String alias(String... keyTypes) {
-            return Arrays.stream(keyTypes).anyMatch(this::supportsKeyType) ? ALIAS : null;
+            return Arrays.stream(keyTypes).anyMatch(this::supportsKeyType) ? KEY_ALIAS : null;
         }
 
         @Override
         public String @Nullable [] getClientAliases(String type, Principal @Nullable [] issuers) {
-            return supportsKeyType(type) ? new String[] {ALIAS} : null;
+            return supportsKeyType(type) ? new String[] {KEY_ALIAS} : null;
         }
 
         @Override

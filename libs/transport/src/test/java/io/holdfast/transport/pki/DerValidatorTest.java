@@ -40,8 +40,8 @@ class DerValidatorTest {
     private static final String REFUSED = "nested as no real one is";
     private static final byte[] NO_BITS = hex("03020000");
     private static final TestPki PKI = new TestPki();
-    private static final TlsMaterial NODE = PKI.member(PeerIdentity.NODE, "l1");
-    private static final TlsMaterial EVIL = PKI.member(PeerIdentity.AGENT, "evil");
+    private static final TlsMaterial NODE = PKI.member(PeerIdentity.NODE_ROLE, "l1");
+    private static final TlsMaterial EVIL = PKI.member(PeerIdentity.AGENT_ROLE, "evil");
 
     private static byte[] hex(String digits) {
         return HexFormat.of().parseHex(digits);

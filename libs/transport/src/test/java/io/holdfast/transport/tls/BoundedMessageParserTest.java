@@ -56,7 +56,7 @@ class BoundedMessageParserTest {
     @BeforeEach
     void open() throws Exception {
         host =
-                GrpcServerHost.builder(pki.member(PeerIdentity.AGENT, "evil"))
+                GrpcServerHost.builder(pki.member(PeerIdentity.AGENT_ROLE, "evil"))
                         .listen(new InetSocketAddress("127.0.0.1", 0))
                         .service(
                                 new MediaAgentGrpc.MediaAgentImplBase() {
@@ -73,13 +73,13 @@ class BoundedMessageParserTest {
                                         replies.onCompleted();
                                     }
                                 },
-                                Set.of(PeerIdentity.AGENT))
+                                Set.of(PeerIdentity.AGENT_ROLE))
                         .start();
         channel =
                 GrpcTls.channel(
                         Endpoint.of("127.0.0.1", host.port()),
-                        pki.member(PeerIdentity.AGENT, "evil-2"),
-                        Set.of(PeerIdentity.AGENT));
+                        pki.member(PeerIdentity.AGENT_ROLE, "evil-2"),
+                        Set.of(PeerIdentity.AGENT_ROLE));
     }
 
     @AfterEach

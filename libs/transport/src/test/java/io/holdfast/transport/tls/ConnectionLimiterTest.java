@@ -51,7 +51,7 @@ class ConnectionLimiterTest {
     }
 
     private static PeerIdentity agent(String id) {
-        return peer(PeerIdentity.AGENT, id);
+        return peer(PeerIdentity.AGENT_ROLE, id);
     }
 
     /** Null when refused. */
@@ -120,7 +120,7 @@ class ConnectionLimiterTest {
 
     @Test
     void serversReconnectAtAnyRate() {
-        assertThat(flood(each -> each.authenticate(peer(PeerIdentity.PORTAL, "p1"))))
+        assertThat(flood(each -> each.authenticate(peer(PeerIdentity.PORTAL_ROLE, "p1"))))
                 .isEqualTo(10_000);
     }
 
@@ -159,7 +159,7 @@ class ConnectionLimiterTest {
         assertThat(accept(BURST, _ -> NEIGHBOUR)).hasSize(BURST - 1);
         assertThat(evicted).isEmpty();
 
-        assertThat(accept("10.0.0.2").authenticate(peer(PeerIdentity.NODE, "d1"))).isTrue();
+        assertThat(accept("10.0.0.2").authenticate(peer(PeerIdentity.NODE_ROLE, "d1"))).isTrue();
         assertThat(evicted).containsExactly(FLOODER);
         assertThat(largest.getFirst().authenticate(agent("late"))).isFalse();
         assertThat(first.authenticate(agent("slow"))).isTrue();

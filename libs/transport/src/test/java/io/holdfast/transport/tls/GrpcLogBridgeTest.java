@@ -33,18 +33,18 @@ class GrpcLogBridgeTest {
     @Test
     void badFramesDoNotFillTheLog() throws Exception {
         TestPki pki = new TestPki();
-        TlsMaterial evil = pki.member(PeerIdentity.AGENT, "evil");
+        TlsMaterial evil = pki.member(PeerIdentity.AGENT_ROLE, "evil");
         ByteArrayOutputStream said = new ByteArrayOutputStream();
         PrintStream before = System.err;
         System.setErr(new PrintStream(said, true, StandardCharsets.UTF_8));
         try (GrpcServerHost host =
-                GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))
+                GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
                         .listen(new InetSocketAddress("127.0.0.1", 0))
                         .start()) {
             for (int i = 0; i < 60; i++) {
                 try (SSLSocket socket =
                         (SSLSocket)
-                                evil.sslContext(Set.of(PeerIdentity.STORAGE))
+                                evil.sslContext(Set.of(PeerIdentity.STORAGE_ROLE))
                                         .getSocketFactory()
                                         .createSocket("127.0.0.1", host.port())) {
                     SSLParameters parameters = socket.getSSLParameters();

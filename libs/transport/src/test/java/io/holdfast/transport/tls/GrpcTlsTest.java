@@ -82,8 +82,10 @@ class GrpcTlsTest {
         GrpcServerHost host =
                 GrpcServerHost.builder(tls)
                         .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(new Who(), Set.of(PeerIdentity.NODE, PeerIdentity.AGENT))
-                        .service(new StorageGrpc.StorageImplBase() {}, Set.of(PeerIdentity.NODE))
+                        .service(new Who(), Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.AGENT_ROLE))
+                        .service(
+                                new StorageGrpc.StorageImplBase() {},
+                                Set.of(PeerIdentity.NODE_ROLE))
                         .start();
         open.add(host);
         return host;
@@ -120,9 +122,13 @@ class GrpcTlsTest {
 
     @Test
     void peersOfOneClusterKnowEachOther() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
+        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         DescribeReply reply =
-                describe(dial(host, pki.member(PeerIdentity.NODE, "l1"), PeerIdentity.STORAGE));
+                describe(
+                        dial(
+                                host,
+                                pki.member(PeerIdentity.NODE_ROLE, "l1"),
+                                PeerIdentity.STORAGE_ROLE));
         assertThat(reply.getRole()).isEqualTo("node");
         assertThat(reply.getId()).isEqualTo("l1");
     }
@@ -130,7 +136,7 @@ class GrpcTlsTest {
     /** The storage's answer to a ping comes eight seconds late. */
     @Test
     void anAgentOutlastsAStorageThatStandsStill() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
+        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         ReentrantLock standstill = new ReentrantLock();
         ServerSocket relay = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         open.add(relay);
@@ -146,8 +152,8 @@ class GrpcTlsTest {
         ManagedChannel channel =
                 GrpcTls.channel(
                         Endpoint.of("127.0.0.1", relay.getLocalPort()),
-                        pki.member(PeerIdentity.AGENT, UUID.randomUUID().toString()),
-                        Set.of(PeerIdentity.STORAGE));
+                        pki.member(PeerIdentity.AGENT_ROLE, UUID.randomUUID().toString()),
+                        Set.of(PeerIdentity.STORAGE_ROLE));
         open.add(channel::shutdownNow);
         Future<?> call =
                 MediaAgentGrpc.newFutureStub(channel).query(QueryRequest.getDefaultInstance());
@@ -180,29 +186,37 @@ class GrpcTlsTest {
 
     @Test
     void bothSitesTrustEachOthersIssuingAuthority() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
+        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         var dr = pki.root.createMemberIssuer("dr", Duration.ofDays(100));
         TlsMaterial drNode =
                 TlsMaterial.of(
                         dr.enrol(
-                                PeerIdentity.NODE, "d1", Duration.ofDays(60), List.of("127.0.0.1")),
+                                PeerIdentity.NODE_ROLE,
+                                "d1",
+                                Duration.ofDays(60),
+                                List.of("127.0.0.1")),
                         java.time.InstantSource.system());
-        assertThat(describe(dial(host, drNode, PeerIdentity.STORAGE)).getId()).isEqualTo("d1");
+        assertThat(describe(dial(host, drNode, PeerIdentity.STORAGE_ROLE)).getId()).isEqualTo("d1");
     }
 
     @Test
     void foreignClientIsRefused() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
-        TlsMaterial intruder = new TestPki(pki.cluster).intruder(pki, PeerIdentity.NODE, "x");
-        assertThat(refused(dial(host, intruder, PeerIdentity.STORAGE)))
+        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
+        TlsMaterial intruder = new TestPki(pki.cluster).intruder(pki, PeerIdentity.NODE_ROLE, "x");
+        assertThat(refused(dial(host, intruder, PeerIdentity.STORAGE_ROLE)))
                 .hasMessageContaining("certificate");
     }
 
     @Test
     void foreignServerIsRefused() throws Exception {
         TestPki other = new TestPki();
-        GrpcServerHost host = serve(other.intruder(pki, PeerIdentity.STORAGE, "x"));
-        assertThat(refused(dial(host, pki.member(PeerIdentity.NODE, "l1"), PeerIdentity.STORAGE)))
+        GrpcServerHost host = serve(other.intruder(pki, PeerIdentity.STORAGE_ROLE, "x"));
+        assertThat(
+                        refused(
+                                dial(
+                                        host,
+                                        pki.member(PeerIdentity.NODE_ROLE, "l1"),
+                                        PeerIdentity.STORAGE_ROLE)))
                 .hasMessageContaining("was not issued by cluster " + pki.cluster);
     }
 
@@ -210,21 +224,22 @@ class GrpcTlsTest {
     void certificateThatNamesAnotherClusterUnderTheSameRootIsRefused() throws Exception {
         // A root that signs for another cluster cannot be made by init; the check stands all the
         // same.
-        PeerIdentity other = new PeerIdentity(UUID.randomUUID(), PeerIdentity.NODE, "l1");
+        PeerIdentity other = new PeerIdentity(UUID.randomUUID(), PeerIdentity.NODE_ROLE, "l1");
         PeerVerifier verifier = new PeerVerifier(pki.root.root(), other.cluster());
         assertThatThrownBy(() ->
-                        verifier.verify(pki.member(PeerIdentity.NODE, "l1").chain(), Instant.now()))
+                        verifier.verify(
+                                pki.member(PeerIdentity.NODE_ROLE, "l1").chain(), Instant.now()))
                 .hasMessageContaining(other.cluster().toString());
     }
 
     @Test
     void expiredClientIsToldWhoAndWhen() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
+        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         Instant ended =
                 Instant.now().minusSeconds(3600).truncatedTo(java.time.temporal.ChronoUnit.SECONDS);
         TlsMaterial expired =
-                pki.valid(PeerIdentity.AGENT, "client-7", ended.minusSeconds(9000), ended);
-        assertThat(refused(dial(host, expired, PeerIdentity.STORAGE)))
+                pki.valid(PeerIdentity.AGENT_ROLE, "client-7", ended.minusSeconds(9000), ended);
+        assertThat(refused(dial(host, expired, PeerIdentity.STORAGE_ROLE)))
                 .hasMessageContaining("/agent/client-7")
                 .hasMessageContaining("expired at " + ended);
     }
@@ -233,8 +248,8 @@ class GrpcTlsTest {
     void anEnrolledKeyOutlivesItsCertificateAndIssuerButNotItsOwnRevocation() throws Exception {
         Instant enrolled = Instant.now().minusSeconds(9000);
         Instant expired = enrolled.plusSeconds(60);
-        TlsMaterial agent = pki.valid(PeerIdentity.AGENT, "ada", enrolled, expired);
-        TlsMaterial node = pki.member(PeerIdentity.NODE, "l1");
+        TlsMaterial agent = pki.valid(PeerIdentity.AGENT_ROLE, "ada", enrolled, expired);
+        TlsMaterial node = pki.member(PeerIdentity.NODE_ROLE, "l1");
         Map<String, Instant> revoked =
                 new ConcurrentHashMap<>(Map.of("issuer/local", Instant.now()));
         node.setRevocations(subject -> Optional.ofNullable(revoked.get(subject)));
@@ -249,10 +264,15 @@ class GrpcTlsTest {
                         .service(new Who())
                         .start();
         open.add(host);
-        ManagedChannel channel = dial(host, agent, PeerIdentity.NODE);
+        ManagedChannel channel = dial(host, agent, PeerIdentity.NODE_ROLE);
 
         assertThat(describe(channel).getId()).isEqualTo("ada");
-        assertThat(refused(dial(host, pki.member(PeerIdentity.AGENT, "ada"), PeerIdentity.NODE)))
+        assertThat(
+                        refused(
+                                dial(
+                                        host,
+                                        pki.member(PeerIdentity.AGENT_ROLE, "ada"),
+                                        PeerIdentity.NODE_ROLE)))
                 .as("another key")
                 .hasMessageContaining("issuer/local");
         revoked.put("agent/ada", enrolled);
@@ -264,31 +284,36 @@ class GrpcTlsTest {
         Instant ended =
                 Instant.now().minusSeconds(3600).truncatedTo(java.time.temporal.ChronoUnit.SECONDS);
         GrpcServerHost host =
-                serve(pki.valid(PeerIdentity.STORAGE, "s9", ended.minusSeconds(9000), ended));
-        assertThat(refused(dial(host, pki.member(PeerIdentity.NODE, "l1"), PeerIdentity.STORAGE)))
+                serve(pki.valid(PeerIdentity.STORAGE_ROLE, "s9", ended.minusSeconds(9000), ended));
+        assertThat(
+                        refused(
+                                dial(
+                                        host,
+                                        pki.member(PeerIdentity.NODE_ROLE, "l1"),
+                                        PeerIdentity.STORAGE_ROLE)))
                 .hasMessageContaining("/storage/s9")
                 .hasMessageContaining("expired at " + ended);
     }
 
     @Test
     void certificateOfTomorrowIsRefused() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
+        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         Instant begins = Instant.now().plusSeconds(86_400);
-        TlsMaterial early = pki.valid(PeerIdentity.NODE, "l1", begins, begins.plusSeconds(60));
-        assertThat(refused(dial(host, early, PeerIdentity.STORAGE)))
+        TlsMaterial early = pki.valid(PeerIdentity.NODE_ROLE, "l1", begins, begins.plusSeconds(60));
+        assertThat(refused(dial(host, early, PeerIdentity.STORAGE_ROLE)))
                 .hasMessageContaining("is valid from");
     }
 
     /** Each open call may hold half a message: one agent must not fill a server's memory with them. */
     @Test
     void oneAgentHasAPartOfTheCalls() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
-        TlsMaterial evil = pki.member(PeerIdentity.AGENT, "evil");
+        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
+        TlsMaterial evil = pki.member(PeerIdentity.AGENT_ROLE, "evil");
         List<ManagedChannel> channels = new ArrayList<>();
         for (int i = 0; i < PeerAuthInterceptor.MAX_CALLS_PER_AGENT; i++) {
             if (i % 8 == 0) {
                 // Calls made before there is a connection may fail at once.
-                ManagedChannel channel = dial(host, evil, PeerIdentity.STORAGE);
+                ManagedChannel channel = dial(host, evil, PeerIdentity.STORAGE_ROLE);
                 eventually(() -> assertThat(describe(channel).getId()).isEqualTo("evil"));
                 channels.add(channel);
             }
@@ -296,13 +321,14 @@ class GrpcTlsTest {
                     MediaAgentGrpc.newFutureStub(channels.getLast())
                             .query(QueryRequest.getDefaultInstance());
         }
-        ManagedChannel more = dial(host, evil, PeerIdentity.STORAGE);
+        ManagedChannel more = dial(host, evil, PeerIdentity.STORAGE_ROLE);
         eventually(() ->
                 assertThat(catchThrowable(() -> describe(more)))
                         .isInstanceOf(RemoteException.Unavailable.class)
                         .hasMessageContaining("has 32 calls open"));
-        TlsMaterial other = pki.member(PeerIdentity.AGENT, "other");
-        assertThat(describe(dial(host, other, PeerIdentity.STORAGE)).getId()).isEqualTo("other");
+        TlsMaterial other = pki.member(PeerIdentity.AGENT_ROLE, "other");
+        assertThat(describe(dial(host, other, PeerIdentity.STORAGE_ROLE)).getId())
+                .isEqualTo("other");
         channels.getFirst().shutdownNow();
         eventually(() -> assertThat(describe(more).getId()).isEqualTo("evil"));
     }
@@ -314,27 +340,33 @@ class GrpcTlsTest {
 
     @Test
     void unfitRolesAreRefusedOnBothEnds() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
+        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         assertThat(
                         refused(
                                 dial(
                                         host,
-                                        pki.member(PeerIdentity.REHEARSAL, "r"),
-                                        PeerIdentity.STORAGE),
+                                        pki.member(PeerIdentity.REHEARSAL_ROLE, "r"),
+                                        PeerIdentity.STORAGE_ROLE),
                                 ErrorDetail.Code.REHEARSAL))
                 .hasMessageContaining("/rehearsal/r")
                 .hasMessageContaining("MediaAgent");
-        assertThat(refused(dial(host, pki.member(PeerIdentity.NODE, "l1"), PeerIdentity.AGENT)))
+        assertThat(
+                        refused(
+                                dial(
+                                        host,
+                                        pki.member(PeerIdentity.NODE_ROLE, "l1"),
+                                        PeerIdentity.AGENT_ROLE)))
                 .hasMessageContaining("its role is storage");
     }
 
     @Test
     void whoAnswersMustBeWhoWasMeant() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.AGENT, "evil"));
+        GrpcServerHost host = serve(pki.member(PeerIdentity.AGENT_ROLE, "evil"));
         Endpoint at = Endpoint.of("127.0.0.1", host.port());
         SecurityAlarmLog alarms = new SecurityAlarmLog(java.time.InstantSource.system());
-        try (ChannelCache cache = new ChannelCache(pki.member(PeerIdentity.NODE, "l1"), alarms)) {
-            assertThat(refused(cache.channel(at, PeerIdentity.AGENT, "victim")))
+        try (ChannelCache cache =
+                new ChannelCache(pki.member(PeerIdentity.NODE_ROLE, "l1"), alarms)) {
+            assertThat(refused(cache.channel(at, PeerIdentity.AGENT_ROLE, "victim")))
                     .hasMessageContaining("/agent/evil")
                     .hasMessageContaining("instead of agent victim");
             assertThat(alarms.alarms())
@@ -344,31 +376,33 @@ class GrpcTlsTest {
                         assertThat(alarm.subject()).isEqualTo("address " + at);
                         assertThat(alarm.message()).contains("/agent/evil", "agent victim");
                     });
-            assertThat(describe(cache.channel(at, PeerIdentity.AGENT, "evil")).getId())
+            assertThat(describe(cache.channel(at, PeerIdentity.AGENT_ROLE, "evil")).getId())
                     .isEqualTo("l1");
         }
     }
 
     @Test
     void aClientsAgentAtTheOtherSiteIsNotMeant() throws Exception {
-        TlsMaterial standIn = pki.member(PeerIdentity.AGENT, "evil");
+        TlsMaterial standIn = pki.member(PeerIdentity.AGENT_ROLE, "evil");
         Endpoint at = Endpoint.of("127.0.0.1", serve(standIn).port());
         var twin = Optional.of(standIn.chain().getFirst().getPublicKey());
-        TlsMaterial node = pki.member(PeerIdentity.NODE, "l1");
+        TlsMaterial node = pki.member(PeerIdentity.NODE_ROLE, "l1");
         try (ChannelCache cache = new ChannelCache(node)) {
-            assertThat(refused(cache.channel(at, PeerIdentity.AGENT, "evil", twin)))
+            assertThat(refused(cache.channel(at, PeerIdentity.AGENT_ROLE, "evil", twin)))
                     .hasMessageContaining("/agent/evil of the other site");
             var another = Optional.of(node.chain().getFirst().getPublicKey());
-            assertThat(describe(cache.channel(at, PeerIdentity.AGENT, "evil", another)).getId())
+            assertThat(
+                            describe(cache.channel(at, PeerIdentity.AGENT_ROLE, "evil", another))
+                                    .getId())
                     .isEqualTo("l1");
         }
     }
 
     @Test
     void rolesAreOfTheServiceNotOfThePort() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.NODE, "l1"));
+        GrpcServerHost host = serve(pki.member(PeerIdentity.NODE_ROLE, "l1"));
         ManagedChannel channel =
-                dial(host, pki.member(PeerIdentity.AGENT, "c1"), PeerIdentity.NODE);
+                dial(host, pki.member(PeerIdentity.AGENT_ROLE, "c1"), PeerIdentity.NODE_ROLE);
         assertThat(describe(channel).getId()).isEqualTo("c1");
         assertThatThrownBy(() -> status(channel))
                 .isInstanceOf(RemoteException.Refused.class)
@@ -377,9 +411,9 @@ class GrpcTlsTest {
 
     @Test
     void unbuiltCallIsWrongVersion() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
+        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         ManagedChannel channel =
-                dial(host, pki.member(PeerIdentity.NODE, "l1"), PeerIdentity.STORAGE);
+                dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.STORAGE_ROLE);
         assertThatThrownBy(() -> status(channel))
                 .isInstanceOfSatisfying(
                         RemoteException.Refused.class,
@@ -389,9 +423,9 @@ class GrpcTlsTest {
     /** gRPC repeats the name; whoever asks for long ones would get long answers. */
     @Test
     void anUnknownMethodIsNotRepeated() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
+        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         ManagedChannel channel =
-                dial(host, pki.member(PeerIdentity.NODE, "l1"), PeerIdentity.STORAGE);
+                dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.STORAGE_ROLE);
         var unknown =
                 StorageGrpc.getStoreStatusMethod().toBuilder()
                         .setFullMethodName("x".repeat(4_000) + "/y")
@@ -409,13 +443,17 @@ class GrpcTlsTest {
     /** It is told why, and does not stay. */
     @Test
     void whoMayCallNothingLosesItsConnection() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
+        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         Instant ended = Instant.now().minusSeconds(3600);
         ManagedChannel channel =
                 dial(
                         host,
-                        pki.valid(PeerIdentity.AGENT, "client-7", ended.minusSeconds(9000), ended),
-                        PeerIdentity.STORAGE);
+                        pki.valid(
+                                PeerIdentity.AGENT_ROLE,
+                                "client-7",
+                                ended.minusSeconds(9000),
+                                ended),
+                        PeerIdentity.STORAGE_ROLE);
         assertThat(refused(channel)).hasMessageContaining("expired");
         CountDownLatch left = new CountDownLatch(1);
         channel.notifyWhenStateChanged(ConnectivityState.READY, left::countDown);
@@ -436,10 +474,10 @@ class GrpcTlsTest {
 
     @Test
     void nobodyThereIsUnavailableAndComesBackByItself() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
+        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         int port = host.port();
         ManagedChannel channel =
-                dial(host, pki.member(PeerIdentity.NODE, "l1"), PeerIdentity.STORAGE);
+                dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.STORAGE_ROLE);
         assertThat(describe(channel).getId()).isEqualTo("l1");
         host.abort();
         Waits.await(Duration.ofSeconds(10))
@@ -448,7 +486,7 @@ class GrpcTlsTest {
                         RemoteException.Unavailable.class::isInstance);
 
         GrpcServerHost again =
-                GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))
+                GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
                         .listen(new InetSocketAddress("127.0.0.1", port))
                         .service(new Who())
                         .start();
@@ -460,10 +498,10 @@ class GrpcTlsTest {
 
     @Test
     void silenceAfterTheRequestIsUnknown() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
+        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         open.add(host::abort);
         ManagedChannel channel =
-                dial(host, pki.member(PeerIdentity.NODE, "l1"), PeerIdentity.STORAGE);
+                dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.STORAGE_ROLE);
         assertThat(describe(channel).getId()).isEqualTo("l1");
         assertThatThrownBy(
                         () -> {
@@ -480,9 +518,9 @@ class GrpcTlsTest {
 
     @Test
     void takenPortIsSaid() throws Exception {
-        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
+        GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         assertThatThrownBy(() ->
-                        GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))
+                        GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
                                 .listen(new InetSocketAddress("127.0.0.1", host.port()))
                                 .service(new Who())
                                 .start())
@@ -493,31 +531,34 @@ class GrpcTlsTest {
 
     @Test
     void cacheLetsGoOfAgentsAndKeepsWhatIsInUse() {
-        try (ChannelCache cache = new ChannelCache(pki.member(PeerIdentity.NODE, "l1"))) {
+        try (ChannelCache cache = new ChannelCache(pki.member(PeerIdentity.NODE_ROLE, "l1"))) {
             Endpoint at = Endpoint.of("127.0.0.1", 9);
-            ManagedChannel storage = cache.channel(at, PeerIdentity.STORAGE, "l1");
-            ManagedChannel often = cache.channel(at, PeerIdentity.AGENT, "often");
-            ManagedChannel dialling = cache.channel(at, PeerIdentity.AGENT, "dialling");
+            ManagedChannel storage = cache.channel(at, PeerIdentity.STORAGE_ROLE, "l1");
+            ManagedChannel often = cache.channel(at, PeerIdentity.AGENT_ROLE, "often");
+            ManagedChannel dialling = cache.channel(at, PeerIdentity.AGENT_ROLE, "dialling");
             List<ManagedChannel> all = new ArrayList<>();
             for (int i = 0; i < 4_200; i++) {
                 dialling.getState(true);
-                all.add(cache.channel(at, PeerIdentity.AGENT, "client" + i));
-                assertThat(cache.channel(at, PeerIdentity.AGENT, "often")).isSameAs(often);
+                all.add(cache.channel(at, PeerIdentity.AGENT_ROLE, "client" + i));
+                assertThat(cache.channel(at, PeerIdentity.AGENT_ROLE, "often")).isSameAs(often);
             }
             assertThat(List.of(storage, often, dialling, all.getLast()))
                     .noneMatch(ManagedChannel::isShutdown);
             assertThat(all.stream().filter(c -> !c.isShutdown()).count()).isLessThanOrEqualTo(2048);
-            assertThat(cache.channel(at, PeerIdentity.AGENT, "client0").isShutdown()).isFalse();
+            assertThat(cache.channel(at, PeerIdentity.AGENT_ROLE, "client0").isShutdown())
+                    .isFalse();
         }
     }
 
     @Test
     void cacheGivesOneChannelForEachEndpointAndRoles() {
-        try (ChannelCache cache = new ChannelCache(pki.member(PeerIdentity.NODE, "l1"))) {
+        try (ChannelCache cache = new ChannelCache(pki.member(PeerIdentity.NODE_ROLE, "l1"))) {
             Endpoint endpoint = Endpoint.of("127.0.0.1", 9);
-            ManagedChannel channel = cache.channel(endpoint, Set.of(PeerIdentity.STORAGE));
-            assertThat(cache.channel(endpoint, Set.of(PeerIdentity.STORAGE))).isSameAs(channel);
-            assertThat(cache.channel(endpoint, Set.of(PeerIdentity.AGENT))).isNotSameAs(channel);
+            ManagedChannel channel = cache.channel(endpoint, Set.of(PeerIdentity.STORAGE_ROLE));
+            assertThat(cache.channel(endpoint, Set.of(PeerIdentity.STORAGE_ROLE)))
+                    .isSameAs(channel);
+            assertThat(cache.channel(endpoint, Set.of(PeerIdentity.AGENT_ROLE)))
+                    .isNotSameAs(channel);
             cache.evict(endpoint);
             assertThat(channel.isShutdown()).isTrue();
         }

@@ -51,7 +51,7 @@ class PortLimitsTest {
     }
 
     private GrpcServerHost serve() throws IOException {
-        return GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))
+        return GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
                 .listen(new InetSocketAddress("127.0.0.1", 0))
                 .service(new Empty())
                 .start();
@@ -61,7 +61,7 @@ class PortLimitsTest {
     private Socket shakeHands(TlsMaterial peer, int port) throws IOException {
         SSLSocket socket =
                 (SSLSocket)
-                        peer.sslContext(Set.of(PeerIdentity.STORAGE))
+                        peer.sslContext(Set.of(PeerIdentity.STORAGE_ROLE))
                                 .getSocketFactory()
                                 .createSocket("127.0.0.1", port);
         SSLParameters parameters = socket.getSSLParameters();
@@ -93,7 +93,7 @@ class PortLimitsTest {
                 GrpcTls.channel(
                         Endpoint.of("127.0.0.1", host.port()),
                         pki.member(role, id),
-                        Set.of(PeerIdentity.STORAGE));
+                        Set.of(PeerIdentity.STORAGE_ROLE));
         try {
             var _ =
                     MediaAgentGrpc.newBlockingStub(channel)
@@ -107,7 +107,7 @@ class PortLimitsTest {
 
     @Test
     void aStolenCertificateOpensSoManyConnectionsAndTakesNobodyElses() throws Exception {
-        TlsMaterial evil = pki.member(PeerIdentity.AGENT, "evil");
+        TlsMaterial evil = pki.member(PeerIdentity.AGENT_ROLE, "evil");
         List<Socket> sockets = new ArrayList<>();
         try (GrpcServerHost host = serve()) {
             for (int i = 0; i < ConnectionLimiter.MAX_PER_AGENT; i++) {
@@ -118,10 +118,10 @@ class PortLimitsTest {
                 assertThat(isOpen(tooMany)).isFalse();
             }
             assertThat(isOpen(sockets.getFirst())).isTrue();
-            assertServes(host, PeerIdentity.AGENT, "victim");
-            assertServes(host, PeerIdentity.NODE, "d1");
+            assertServes(host, PeerIdentity.AGENT_ROLE, "victim");
+            assertServes(host, PeerIdentity.NODE_ROLE, "d1");
             sockets.removeFirst().close();
-            assertServes(host, PeerIdentity.AGENT, "evil");
+            assertServes(host, PeerIdentity.AGENT_ROLE, "evil");
         } finally {
             for (Socket socket : sockets) {
                 socket.close();
@@ -137,7 +137,7 @@ class PortLimitsTest {
                 InetAddress from = InetAddress.ofLiteral("127.0.0." + (2 + i % 3));
                 sockets.add(new Socket("127.0.0.1", host.port(), from, 0));
             }
-            assertServes(host, PeerIdentity.NODE, "d1");
+            assertServes(host, PeerIdentity.NODE_ROLE, "d1");
         } finally {
             for (Socket socket : sockets) {
                 socket.close();
@@ -146,7 +146,7 @@ class PortLimitsTest {
     }
 
     private static byte[] hello(TlsMaterial peer) throws IOException {
-        SSLEngine engine = peer.sslContext(Set.of(PeerIdentity.STORAGE)).createSSLEngine();
+        SSLEngine engine = peer.sslContext(Set.of(PeerIdentity.STORAGE_ROLE)).createSSLEngine();
         engine.setUseClientMode(true);
         ByteBuffer hello = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
         engine.wrap(ByteBuffer.allocate(0), hello);
@@ -156,7 +156,7 @@ class PortLimitsTest {
     /** The same bytes again and again cost him nothing, and the server a signature each. */
     @Test
     void cannedHellosAreAnsweredSeldomAndNamed() throws Exception {
-        byte[] hello = hello(pki.member(PeerIdentity.AGENT, "evil"));
+        byte[] hello = hello(pki.member(PeerIdentity.AGENT_ROLE, "evil"));
         InetAddress thief = InetAddress.ofLiteral("127.0.0.2");
         try (GrpcServerHost host = serve()) {
             long began = System.nanoTime();
@@ -171,7 +171,7 @@ class PortLimitsTest {
                             HandshakeLimiter.BURST
                                     + 1
                                     + (int) (seconds * HandshakeLimiter.TOKENS_PER_SECOND));
-            assertServes(host, PeerIdentity.AGENT, "victim");
+            assertServes(host, PeerIdentity.AGENT_ROLE, "victim");
         }
     }
 
@@ -191,7 +191,7 @@ class PortLimitsTest {
             List<Future<?>> agents = new ArrayList<>();
             for (int i = 0; i < 2 * HandshakeLimiter.BURST; i++) {
                 String id = "a" + i;
-                agents.add(threads.submit(() -> assertServes(host, PeerIdentity.AGENT, id)));
+                agents.add(threads.submit(() -> assertServes(host, PeerIdentity.AGENT_ROLE, id)));
             }
             for (Future<?> agent : agents) {
                 agent.get();
@@ -207,8 +207,8 @@ class PortLimitsTest {
             ManagedChannel channel =
                     GrpcTls.channel(
                             Endpoint.of("127.0.0.1", host.port()),
-                            pki.member(PeerIdentity.AGENT, "evil"),
-                            Set.of(PeerIdentity.STORAGE));
+                            pki.member(PeerIdentity.AGENT_ROLE, "evil"),
+                            Set.of(PeerIdentity.STORAGE_ROLE));
             try {
                 var _ =
                         MediaAgentGrpc.newBlockingStub(channel)

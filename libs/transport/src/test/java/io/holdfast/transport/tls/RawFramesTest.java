@@ -76,7 +76,9 @@ class RawFramesTest {
     void open() throws Exception {
         SSLContext tls = SSLContext.getInstance("TLSv1.3");
         tls.init(
-                new KeyManager[] {pki.member(PeerIdentity.AGENT, "evil").keyManager()}, null, null);
+                new KeyManager[] {pki.member(PeerIdentity.AGENT_ROLE, "evil").keyManager()},
+                null,
+                null);
         thief =
                 tls.getServerSocketFactory()
                         .createServerSocket(0, 5, InetAddress.ofLiteral("127.0.0.1"));
@@ -84,8 +86,8 @@ class RawFramesTest {
         channel =
                 GrpcTls.channel(
                         Endpoint.of("127.0.0.1", thief.getLocalPort()),
-                        pki.member(PeerIdentity.NODE, "l1"),
-                        Set.of(PeerIdentity.AGENT));
+                        pki.member(PeerIdentity.NODE_ROLE, "l1"),
+                        Set.of(PeerIdentity.AGENT_ROLE));
     }
 
     @AfterEach
@@ -171,7 +173,7 @@ class RawFramesTest {
     @Test
     void refusedCallsThatItLeavesOpenEndTheConnection() throws IOException {
         try (GrpcServerHost host =
-                        GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))
+                        GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
                                 .listen(new InetSocketAddress("127.0.0.1", 0))
                                 .service(new StorageGrpc.StorageImplBase() {})
                                 .start();
@@ -199,11 +201,11 @@ class RawFramesTest {
     @Tag("slow")
     void aRejectedPeerIsReadOnlyForItsFirstBytes() throws IOException {
         try (GrpcServerHost host =
-                        GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))
+                        GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
                                 .listen(new InetSocketAddress("127.0.0.1", 0))
                                 .service(
                                         new StorageGrpc.StorageImplBase() {},
-                                        Set.of(PeerIdentity.NODE))
+                                        Set.of(PeerIdentity.NODE_ROLE))
                                 .start();
                 SSLSocket socket = calling(host.port())) {
             readUntil(socket, SETTINGS);
@@ -223,7 +225,7 @@ class RawFramesTest {
     @SuppressWarnings("IdentityBinaryExpression") // each call sends
     void messagesThatNeverEndAreBoundedInFramesOfEverySize(int bytes) throws IOException {
         try (GrpcServerHost host =
-                        GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))
+                        GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
                                 .listen(new InetSocketAddress("127.0.0.1", 0))
                                 .service(new StorageGrpc.StorageImplBase() {})
                                 .start();
@@ -276,7 +278,7 @@ class RawFramesTest {
     private GrpcServerHost storage(int messages, int bytes) throws IOException {
         ReadReply reply =
                 ReadReply.newBuilder().addFrames(ByteString.copyFrom(new byte[bytes])).build();
-        return GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE, "s1"))
+        return GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
                 .listen(new InetSocketAddress("127.0.0.1", 0))
                 .service(
                         new StorageGrpc.StorageImplBase() {
@@ -451,8 +453,8 @@ class RawFramesTest {
     private SSLSocket calling(int port) throws IOException {
         SSLSocket socket =
                 (SSLSocket)
-                        pki.member(PeerIdentity.AGENT, "evil")
-                                .sslContext(Set.of(PeerIdentity.STORAGE))
+                        pki.member(PeerIdentity.AGENT_ROLE, "evil")
+                                .sslContext(Set.of(PeerIdentity.STORAGE_ROLE))
                                 .getSocketFactory()
                                 .createSocket("127.0.0.1", port);
         SSLParameters parameters = socket.getSSLParameters();

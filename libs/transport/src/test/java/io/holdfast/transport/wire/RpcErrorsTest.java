@@ -105,7 +105,7 @@ class RpcErrorsTest {
         EpochGuard guard = EpochGuard.create(folder.resolve("epoch"), new Epoch(2, Site.LOCAL));
         RequestContextCheck check = new RequestContextCheck(cluster, guard, (_, _, _) -> {});
         UUID operation = UUID.randomUUID();
-        PeerIdentity node = new PeerIdentity(cluster, PeerIdentity.NODE, "l1");
+        PeerIdentity node = new PeerIdentity(cluster, PeerIdentity.NODE_ROLE, "l1");
         assertThat(
                         Context.current()
                                 .withValue(PeerIdentity.CURRENT, node)

@@ -10,7 +10,7 @@ import java.util.Objects;
 
 /** Serves stylesheets and scripts. URLs contain a content hash, so browsers cache them until an upgrade. */
 public final class StaticAssets {
-    private static final String WEBJARS = "/META-INF/resources/webjars/";
+    private static final String WEBJARS_PATH = "/META-INF/resources/webjars/";
     private static final String CSS_TYPE = "text/css; charset=utf-8";
     private static final String SCRIPT_TYPE = "text/javascript; charset=utf-8";
     private static final Map<String, Asset> ASSETS_BY_NAME =
@@ -19,10 +19,15 @@ public final class StaticAssets {
                     "holdfast.js", new Asset("holdfast.js", SCRIPT_TYPE),
                     "live.js", new Asset("live.js", SCRIPT_TYPE),
                     "logo.svg", new Asset("logo.svg", "image/svg+xml"),
-                    "htmx.js", new Asset(WEBJARS + "htmx.org/2.0.4/dist/htmx.min.js", SCRIPT_TYPE),
+                    "htmx.js",
+                            new Asset(
+                                    WEBJARS_PATH + "htmx.org/2.0.4/dist/htmx.min.js", SCRIPT_TYPE),
                     "uplot.js",
-                            new Asset(WEBJARS + "uplot/1.6.30/dist/uPlot.iife.min.js", SCRIPT_TYPE),
-                    "uplot.css", new Asset(WEBJARS + "uplot/1.6.30/dist/uPlot.min.css", CSS_TYPE));
+                            new Asset(
+                                    WEBJARS_PATH + "uplot/1.6.30/dist/uPlot.iife.min.js",
+                                    SCRIPT_TYPE),
+                    "uplot.css",
+                            new Asset(WEBJARS_PATH + "uplot/1.6.30/dist/uPlot.min.css", CSS_TYPE));
 
     private static final class Asset {
         final byte[] bytes;

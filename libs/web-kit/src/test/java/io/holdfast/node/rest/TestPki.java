@@ -38,7 +38,7 @@ public final class TestPki {
     /** Connections with this identity, however long a busy machine takes to make one. */
     public static HttpClient patient(TlsMaterial tls) {
         return HttpClient.newBuilder()
-                .sslContext(tls.sslContext(Set.of(PeerIdentity.NODE)))
+                .sslContext(tls.sslContext(Set.of(PeerIdentity.NODE_ROLE)))
                 .version(HttpClient.Version.HTTP_1_1)
                 .build();
     }

@@ -19,8 +19,9 @@ import org.junit.jupiter.api.Test;
 
 /** The JDK's TLS at both ends. {@code ConsoleAuthFilterTest} has a real port. */
 class TlsRecordLimiterTest {
-    private static final TlsMaterial NODE = new TestPki(new UUID(1, 1)).of(PeerIdentity.NODE, "l1");
-    private static final SSLContext TLS = NODE.sslContext(Set.of(PeerIdentity.NODE));
+    private static final TlsMaterial NODE =
+            new TestPki(new UUID(1, 1)).of(PeerIdentity.NODE_ROLE, "l1");
+    private static final SSLContext TLS = NODE.sslContext(Set.of(PeerIdentity.NODE_ROLE));
 
     @AutoClose private final TestListener listener = new TestListener();
 

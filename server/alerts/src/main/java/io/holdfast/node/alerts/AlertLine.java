@@ -12,26 +12,33 @@ import java.util.regex.Pattern;
 /** One line of an alert message. Its text is untrusted, so it is reduced to one short line without tags or URLs. */
 record AlertLine(String kind, String subject, String what, String next) {
     static final String NO_LEADER = "no-leader";
-    static final String ALARM = "alarm";
-    static final String FAILOVER = "failover";
-    static final String SWITCHOVER = "switchover";
+    static final String KIND_ALARM = "alarm";
+    static final String KIND_FAILOVER = "failover";
+    static final String KIND_SWITCHOVER = "switchover";
     static final String CLIENT_PREFIX = "client ";
 
     /** Most severe first, and cluster problems before client problems, so that clients cannot crowd them out of a message. */
     static final Comparator<AlertLine> ORDER =
             Comparator.comparing(AlertLine::severity)
-                    .thenComparing(n -> n.kind().equals(ALARM))
+                    .thenComparing(n -> n.kind().equals(KIND_ALARM))
                     .thenComparing(AlertLine::isAboutClient)
                     .thenComparing(AlertLine::key);
 
     /** Problems known only to the node that has them. That node reports them even if it is not the leader. */
     private static final Set<String> NODE_LOCAL_KINDS =
-            Set.of(NO_LEADER, ALARM, "audit-not-kept", "console", "index", "not-pushed", "stuck");
+            Set.of(
+                    NO_LEADER,
+                    KIND_ALARM,
+                    "audit-not-kept",
+                    "console",
+                    "index",
+                    "not-pushed",
+                    "stuck");
 
     /** Kinds whose text may contain client-supplied words after the first {@link #QUOTE_PATTERN} match. */
     private static final Set<String> QUOTING_KINDS =
             Set.of(
-                    ALARM,
+                    KIND_ALARM,
                     "certificate",
                     "failed-backup",
                     "group-incomplete",
@@ -105,11 +112,11 @@ record AlertLine(String kind, String subject, String what, String next) {
 
     /** Whether this is a one-time event, which is never reported as resolved. */
     boolean isEvent() {
-        return kind.equals(FAILOVER) || kind.equals(SWITCHOVER);
+        return kind.equals(KIND_FAILOVER) || kind.equals(KIND_SWITCHOVER);
     }
 
     /** Whether the problem is critical and cannot be caused by a client. */
     boolean isUrgent() {
-        return severity() == Severity.CRITICAL && !isAboutClient() && !kind.equals(ALARM);
+        return severity() == Severity.CRITICAL && !isAboutClient() && !kind.equals(KIND_ALARM);
     }
 }

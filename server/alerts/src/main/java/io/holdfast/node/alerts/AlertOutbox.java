@@ -207,7 +207,7 @@ final class AlertOutbox {
                 && resolved.isEmpty()
                 && newProblems.size() == 1
                 && newProblems.getFirst().isAboutClient()
-                && !newProblems.getFirst().kind().equals(AlertLine.ALARM);
+                && !newProblems.getFirst().kind().equals(AlertLine.KIND_ALARM);
     }
 
     private void checkConfig(Resource alert) {

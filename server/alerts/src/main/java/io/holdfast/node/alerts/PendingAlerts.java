@@ -144,7 +144,7 @@ final class PendingAlerts {
             AlertTimes times, List<AlertLine> problems, Map<String, Long> reportedAt) {
         // An alarm is an event: it does not last.
         List<AlertLine> open =
-                problems.stream().filter(n -> !n.kind().equals(AlertLine.ALARM)).toList();
+                problems.stream().filter(n -> !n.kind().equals(AlertLine.KIND_ALARM)).toList();
         long oldest =
                 open.stream()
                         .mapToLong(n -> reportedAt.getOrDefault(n.key(), nowMicros))
@@ -167,7 +167,7 @@ final class PendingAlerts {
                 boolean lost = change.kind().isFailover();
                 moves.add(
                         new AlertLine(
-                                lost ? AlertLine.FAILOVER : AlertLine.SWITCHOVER,
+                                lost ? AlertLine.KIND_FAILOVER : AlertLine.KIND_SWITCHOVER,
                                 "epoch " + change.epoch(),
                                 "Site %s became active at %s (%s, by %s: %s)"
                                         .formatted(
@@ -220,7 +220,7 @@ final class PendingAlerts {
         return switch (reported.kind()) {
             case AlertLine.NO_LEADER -> snapshot.leader() != HealthSnapshot.Leader.NONE;
             // Alarms are lost on restart, so their absence proves nothing.
-            case AlertLine.ALARM -> nowMicros - reportedMicros > TimeUnit.DAYS.toMicros(1);
+            case AlertLine.KIND_ALARM -> nowMicros - reportedMicros > TimeUnit.DAYS.toMicros(1);
             case "not-shipped", "rpo" ->
                     state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC
                             || state.hasOneSite();

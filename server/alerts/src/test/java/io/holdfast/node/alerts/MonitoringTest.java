@@ -81,7 +81,7 @@ class MonitoringTest {
     @Test
     void prometheusAndThePageCallTheSameThingsAWarning() throws IOException {
         Set<String> needs = new TreeSet<>(NeedSeverity.WARNINGS);
-        needs.removeAll(Set.of("test", "warned-backup", AlertLine.SWITCHOVER));
+        needs.removeAll(Set.of("test", "warned-backup", AlertLine.KIND_SWITCHOVER));
         assertThat(found("rules.yml", "kind[=!]~\"([^\"]+)"))
                 .hasSize(2)
                 .containsOnly(String.join("|", needs));

@@ -100,7 +100,7 @@ public final class CommandRun {
         this.formValues = invocation.values();
     }
 
-    void start(Work work) {
+    void startInBackground(Work work) {
         Thread worker = Thread.ofVirtual().name("console-command").unstarted(() -> perform(work));
         thread = worker;
         worker.start();

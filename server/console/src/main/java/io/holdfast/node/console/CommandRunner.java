@@ -141,7 +141,7 @@ public final class CommandRunner {
         evictOldRuns(user);
         CommandRun run = new CommandRun(user, invocation);
         runs.add(run);
-        run.start(work);
+        run.startInBackground(work);
         Thread.startVirtualThread(() -> enforceTimeouts(run, timeout));
         return run;
     }

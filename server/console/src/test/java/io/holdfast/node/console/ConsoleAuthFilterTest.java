@@ -51,8 +51,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ConsoleAuthFilterTest {
     private static final String SESSION = "Cookie: ada\r\n";
     private static final TestPki PKI = new TestPki(new UUID(1, 1));
-    private static final TlsMaterial NODE = PKI.of(PeerIdentity.NODE, "l1");
-    private static final SSLContext BROWSER = NODE.sslContext(Set.of(PeerIdentity.NODE));
+    private static final TlsMaterial NODE = PKI.of(PeerIdentity.NODE_ROLE, "l1");
+    private static final SSLContext BROWSER = NODE.sslContext(Set.of(PeerIdentity.NODE_ROLE));
     private static PageServer server;
     private static int port;
 
@@ -72,7 +72,7 @@ class ConsoleAuthFilterTest {
 
     @BeforeAll
     static void start(@TempDir Path company) throws IOException {
-        save(PKI.of(PeerIdentity.NODE, "company"), company);
+        save(PKI.of(PeerIdentity.NODE_ROLE, "company"), company);
         try (ServerSocket free = new ServerSocket(0)) {
             port = free.getLocalPort();
         }
@@ -297,7 +297,7 @@ class ConsoleAuthFilterTest {
                     .isEqualTo("company");
         }
         Pem.writeCertificates(
-                mixed.resolve("cert.pem"), PKI.of(PeerIdentity.NODE, "other").chain());
+                mixed.resolve("cert.pem"), PKI.of(PeerIdentity.NODE_ROLE, "other").chain());
         Pem.writeKey(mixed.resolve("key.pem"), NODE.key());
         List<String> problems = new ArrayList<>();
         HttpsCertificate.of(mixed, NODE, problems::add);

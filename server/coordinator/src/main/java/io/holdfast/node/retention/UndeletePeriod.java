@@ -17,15 +17,15 @@ import java.util.UUID;
  * {@link PendingExpiry} and re-evaluates when it is due.
  */
 record UndeletePeriod(RaftClusterStateStore stateStore, Duration period) {
-    private static final String ACTOR = "retention";
-    private static final String REASON = "its policy no longer keeps it";
+    private static final String EXPIRY_ACTOR = "retention";
+    private static final String EXPIRY_REASON = "its policy no longer keeps it";
 
     /** Leaves capacity for operators' pending expiries. Beyond this limit, backups expire without notice. */
     private static final int MAX_PENDING_EXPIRIES = ClusterState.MAX_PENDING_EXPIRIES / 2;
 
     /** Whether a pending expiry was created by retention rather than by an operator. */
     static boolean isFromRetention(PendingExpiry pending) {
-        return pending.piece().isPresent() && pending.reason().equals(REASON);
+        return pending.piece().isPresent() && pending.reason().equals(EXPIRY_REASON);
     }
 
     /** Records a pending expiry for each backup that has none, and returns the backups to expire now. */
@@ -50,7 +50,11 @@ record UndeletePeriod(RaftClusterStateStore stateStore, Duration period) {
                 Lists.partition(fresh, StateCommand.MAX_EXPIRING_PIECES)) {
             stateStore.submit(
                     new StateCommand.EndLater(
-                            some, Optional.empty(), nowMicros + Micros.of(period), ACTOR, REASON));
+                            some,
+                            Optional.empty(),
+                            nowMicros + Micros.of(period),
+                            EXPIRY_ACTOR,
+                            EXPIRY_REASON));
         }
         return due;
     }
@@ -59,7 +63,7 @@ record UndeletePeriod(RaftClusterStateStore stateStore, Duration period) {
     void cancelExpiries(List<UUID> kept) {
         for (List<UUID> some :
                 Lists.partition(scheduledAmong(kept), StateCommand.MAX_EXPIRING_PIECES)) {
-            stateStore.submit(new StateCommand.TakeBack(some, ACTOR, "it is kept again"));
+            stateStore.submit(new StateCommand.TakeBack(some, EXPIRY_ACTOR, "it is kept again"));
         }
     }
 

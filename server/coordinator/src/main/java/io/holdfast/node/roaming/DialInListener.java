@@ -150,7 +150,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
 
     private Optional<Instant> enrolledSince(PeerIdentity peer, PublicKey key) {
         return roamingClient(peer.id())
-                .filter(_ -> peer.role().equals(PeerIdentity.AGENT))
+                .filter(_ -> peer.role().equals(PeerIdentity.AGENT_ROLE))
                 .flatMap(client -> enrolledSince(client, key));
     }
 
@@ -194,7 +194,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
 
     private boolean isRevoked(Resource client) {
         return tls.revocations()
-                .revokedUntil(PeerIdentity.AGENT + "/" + client.id())
+                .revokedUntil(PeerIdentity.AGENT_ROLE + "/" + client.id())
                 .filter(until ->
                         enrolledKey(client).filter(key -> key.since().isAfter(until)).isEmpty())
                 .isPresent();
@@ -206,7 +206,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
     }
 
     /** @throws ApiException when the job is for a roaming agent that this node refuses */
-    public void requireAdmitted(JobRecord job) {
+    public void requireAgentNotRefused(JobRecord job) {
         Optional<String> why = whyRefused(job.client().toString());
         if (why.isEmpty()) {
             return;
@@ -215,12 +215,12 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
         ClientResource client = queries.client(job.client().toString()).view();
         // The client's stand-in does not dial in, so its jobs are unaffected.
         if (JobPlanner.agentOf(queries, job).equals(client.address())) {
-            Need need = refused(client.name(), why.get());
+            Need need = refusalAlert(client.name(), why.get());
             throw ApiException.refused(need.what(), "To readmit it: " + need.next());
         }
     }
 
-    private static Need refused(String client, String why) {
+    private static Need refusalAlert(String client, String why) {
         return new Need(
                 "certificate",
                 "client " + client,
@@ -271,7 +271,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
                         .filter(this::hasWrongKey)
                         .flatMap(id -> roamingClient(id.toString()).stream())
                         .filter(client -> !isRevoked(client))
-                        .map(client -> refused(client.name(), WRONG_KEY_MESSAGE));
+                        .map(client -> refusalAlert(client.name(), WRONG_KEY_MESSAGE));
         return Stream.concat(port, clients).map(Fact.Stated::new);
     }
 

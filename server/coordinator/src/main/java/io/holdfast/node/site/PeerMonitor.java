@@ -92,7 +92,7 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
     }
 
     public io.grpc.Channel channel(NodeAddress node) {
-        return channels.channel(node.site(), PeerIdentity.NODE, node.id());
+        return channels.channel(node.site(), PeerIdentity.NODE_ROLE, node.id());
     }
 
     @Override

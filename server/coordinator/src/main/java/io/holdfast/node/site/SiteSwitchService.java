@@ -357,7 +357,7 @@ public final class SiteSwitchService {
             return;
         }
         if (before.role() == SiteRole.DRAINING && isHandedOver(before, after)) {
-            finish(command, after.promise());
+            completeSwitch(command, after.promise());
             return;
         }
         switch (after.role()) {
@@ -376,7 +376,7 @@ public final class SiteSwitchService {
                 // An aborted switchover is completed by abortDrain, since the cluster state is
                 // draining until then.
                 if (taken) {
-                    finish(command, after.epoch());
+                    completeSwitch(command, after.epoch());
                 }
             }
             case FENCED, RECONCILING ->
@@ -410,7 +410,7 @@ public final class SiteSwitchService {
         return state.attempt().map(a -> String.join(", ", a.promises())).orElse("");
     }
 
-    private synchronized void finish(RunningSiteSwitch command, Epoch epoch) {
+    private synchronized void completeSwitch(RunningSiteSwitch command, Epoch epoch) {
         lastFinishedCommand = command;
         command.result.complete(epoch);
     }

@@ -625,7 +625,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
      * Returns the newest closed lineage's state, if no open lineage is seeded. This happens after a crash between closing one
      * lineage and seeding the next, and allows an interrupted failover to be repeated.
      */
-    public Optional<ClusterState> lastClosedState() {
+    public Optional<ClusterState> stateOfLastClosedLineage() {
         try {
             for (UUID lineage : raft.openLineages()) {
                 if (raft.state(lineage).isSeeded() || raft.readTail(lineage).rank().isPresent()) {

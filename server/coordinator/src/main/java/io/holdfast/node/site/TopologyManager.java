@@ -340,7 +340,7 @@ public record TopologyManager(
     }
 
     /** Completes a site's removal (S4 in {@link TopologyChangeSteps}) once all nodes know. Call on the member adoption thread. */
-    public void finishRemoval() {
+    public void finishSiteRemoval() {
         Mbr current = mbr();
         Optional<Site> leaving = current.leaving();
         if (leaving.isEmpty() || !laggingNodes(current.revision(), needsOtherSite()).isEmpty()) {

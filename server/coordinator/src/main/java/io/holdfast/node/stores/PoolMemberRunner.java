@@ -130,7 +130,7 @@ public final class PoolMemberRunner
     }
 
     private Channel channel(PoolMap.Member member) {
-        return channels.channel(member.endpoint(), PeerIdentity.STORAGE, member.node());
+        return channels.channel(member.endpoint(), PeerIdentity.STORAGE_ROLE, member.node());
     }
 
     public PoolGridMembership grid() {

@@ -82,18 +82,18 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
         Endpoint other =
                 queries.addressAt(device.storage(), active.peer())
                         .orElseThrow(() ->
-                                refused(
+                                refusal(
                                         "Storage %s has no counterpart at site %s"
                                                 .formatted(device.storage(), active.peer().word()),
                                         "Add a row with: holdfast replication add --help"));
         StorageView before = view(queries, device, false);
         if (before.other() == null || !before.other().reachable()) {
-            throw refused(
+            throw refusal(
                     "The store at " + other + " does not answer: nothing could be stored there",
                     "Start it first; see: holdfast storage list");
         }
         if (before.home().reachable() && !request.force()) {
-            throw refused(
+            throw refusal(
                     "The store at " + before.home().endpoint() + " answers",
                     "Repeat with --force when you know that its disk is lost");
         }
@@ -176,7 +176,7 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
         }
         StorageView now = view(queries, device, true);
         if (!now.home().reachable()) {
-            throw refused(
+            throw refusal(
                     "The store at " + now.home().endpoint() + " does not answer",
                     "Give its node a working disk and start it again");
         }
@@ -188,7 +188,7 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
         List<JobRecord> running =
                 queries.state().openJobs().stream().filter(job -> uses(job, device)).toList();
         if (!running.isEmpty()) {
-            throw refused(
+            throw refusal(
                     "Job %s of client %s uses the store of site %s"
                             .formatted(
                                     running.getFirst().id(),
@@ -228,7 +228,7 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
         }
         List<String> doubts = PoolSyncStatus.integrityDoubts(pool, statuses);
         if (!doubts.isEmpty()) {
-            throw refused(
+            throw refusal(
                     "Failback waits for " + String.join("; ", doubts),
                     "See: holdfast storage pool, and holdfast status");
         }
@@ -249,7 +249,7 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
         }
         Optional<String> lacks = describeBlockers(stateStore.state(), expected, missing, home);
         if (lacks.isPresent()) {
-            throw refused(
+            throw refusal(
                     "The store at " + store + " lacks " + lacks.get(),
                     "They are being copied; see: holdfast storage list. "
                             + ReplicationWaitRules.REVOKE_ADVICE);
@@ -442,7 +442,7 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
         return Optional.ofNullable(request.operator()).orElse("operator");
     }
 
-    private ApiException refused(String reason, String advice) {
+    private ApiException refusal(String reason, String advice) {
         return ApiErrors.refusedIn(stateStore.state().epoch(), null, "Refused: " + reason, advice);
     }
 

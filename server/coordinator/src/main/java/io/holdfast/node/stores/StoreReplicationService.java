@@ -249,7 +249,7 @@ public final class StoreReplicationService implements AutoCloseable {
                 GrpcTls.channel(
                         at,
                         Objects.requireNonNull(tls, "storage identity"),
-                        PeerIdentity.STORAGE,
+                        PeerIdentity.STORAGE_ROLE,
                         NodeRpcClients.nodeAt(mbr.get(), at),
                         alarms);
         channels.add(opened);

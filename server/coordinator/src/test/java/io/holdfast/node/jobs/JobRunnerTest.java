@@ -124,7 +124,7 @@ class JobRunnerTest {
     private final List<Epoch> higher = new CopyOnWriteArrayList<>();
     private final SecurityAlarmLog alarms = new SecurityAlarmLog(InstantSource.system());
     private final MemoryChunkStore store = new MemoryChunkStore(UUID.randomUUID());
-    private final TlsMaterial node = PKI.of(PeerIdentity.NODE, "l1");
+    private final TlsMaterial node = PKI.of(PeerIdentity.NODE_ROLE, "l1");
     private EpochGuard guard;
     private JobRunner leader;
     private JobProgressTracker journal;
@@ -159,7 +159,7 @@ class JobRunnerTest {
                         CatalogDatabase.open(
                                 CatalogDatabaseConfig.embedded(
                                         Files.createDirectory(temp.resolve("catalog")))));
-        TlsMaterial storage = PKI.of(PeerIdentity.STORAGE, "l1");
+        TlsMaterial storage = PKI.of(PeerIdentity.STORAGE_ROLE, "l1");
         StorageService service =
                 own(
                         new StorageService(
@@ -320,7 +320,7 @@ class JobRunnerTest {
     }
 
     private static TlsMaterial crit() {
-        return PKI.of(PeerIdentity.AGENT, TestCluster.CRIT.toString());
+        return PKI.of(PeerIdentity.AGENT_ROLE, TestCluster.CRIT.toString());
     }
 
     private static final class Fake extends MediaAgentGrpc.MediaAgentImplBase {
@@ -481,7 +481,11 @@ class JobRunnerTest {
                         keys);
         ManagedChannel channel =
                 GrpcTls.channel(
-                        Endpoint.of(NODE, storagePort), as, PeerIdentity.STORAGE, "l1", alarms);
+                        Endpoint.of(NODE, storagePort),
+                        as,
+                        PeerIdentity.STORAGE_ROLE,
+                        "l1",
+                        alarms);
         try {
             StorageClient client =
                     new StorageClient(channel, order::getContext, StorageClient.Options.DEFAULT);
@@ -859,7 +863,7 @@ class JobRunnerTest {
         JobRecord job =
                 ended(
                         backup(
-                                PKI.of(PeerIdentity.AGENT, evil),
+                                PKI.of(PeerIdentity.AGENT_ROLE, evil),
                                 order -> {
                                     ordered.incrementAndGet();
                                     return completed(TestCluster.chunkId(7));
@@ -1019,7 +1023,7 @@ class JobRunnerTest {
         revoked.addAll(
                 List.of(
                         Revocation.sign(
-                                        PKI.of(PeerIdentity.OPERATOR, "ada"),
+                                        PKI.of(PeerIdentity.OPERATOR_ROLE, "ada"),
                                         List.of("agent/" + TestCluster.CRIT),
                                         InstantSource.system())
                                 .text()));

@@ -136,11 +136,11 @@ class SiteSwitchStepsTest {
     @Test
     void aMemberThatWaitsForItsSeedShowsTheLineageBefore() throws Exception {
         seedFirst();
-        assertThat(actions.lastClosedState()).as("an open lineage has it").isEmpty();
+        assertThat(actions.stateOfLastClosedLineage()).as("an open lineage has it").isEmpty();
         actions.closeLineages(NEXT);
-        ClusterState left = actions.lastClosedState().orElseThrow();
+        ClusterState left = actions.stateOfLastClosedLineage().orElseThrow();
         raft.joinLineage(new RaftGroupSpec(NEXT, List.of(raft.localMember(true, 1))));
-        assertThat(actions.lastClosedState().orElseThrow().hash()).isEqualTo(left.hash());
+        assertThat(actions.stateOfLastClosedLineage().orElseThrow().hash()).isEqualTo(left.hash());
         assertThat(left.isSeeded()).isTrue();
         assertThat(actions.readTails(SECOND, Set.of("d1")).members()).containsExactly("d1");
         assertThat(actions.newestTail().lineage()).isEqualTo(TestCluster.LOCAL_LINEAGE);

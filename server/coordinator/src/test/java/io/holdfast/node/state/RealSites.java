@@ -154,7 +154,7 @@ public final class RealSites implements AutoCloseable {
                                         1 << 20,
                                         new GcState.Config(Duration.ZERO, Duration.ofMinutes(5)))));
         EpochGuard guard = EpochGuard.create(home.resolve("promise"), TestCluster.FIRST);
-        TlsMaterial tls = PKI.of(PeerIdentity.STORAGE, node);
+        TlsMaterial tls = PKI.of(PeerIdentity.STORAGE_ROLE, node);
         StorageService storage =
                 own(new StorageService(store, guard, tls, Set::of, StorageLimits.DEFAULT, UNHEARD));
         GcService collector =
@@ -217,7 +217,7 @@ public final class RealSites implements AutoCloseable {
                                         log.state().epoch().site() == site ? "ACTIVE" : "STANDBY");
         GrpcServerHost rows =
                 own(
-                        GrpcServerHost.builder(PKI.of(PeerIdentity.NODE, node))
+                        GrpcServerHost.builder(PKI.of(PeerIdentity.NODE_ROLE, node))
                                 .listen(new InetSocketAddress(host, 0))
                                 .service(
                                         new CatalogService(
@@ -284,7 +284,7 @@ public final class RealSites implements AutoCloseable {
                                 RaftStorageIncarnation.readOrCreate(home, UUID::randomUUID),
                                 home,
                                 at,
-                                PKI.of(PeerIdentity.NODE, "l1"),
+                                PKI.of(PeerIdentity.NODE_ROLE, "l1"),
                                 RaftSettings.LOOPBACK,
                                 InstantSource.system(),
                                 _ -> {}));
@@ -315,7 +315,7 @@ public final class RealSites implements AutoCloseable {
     public NodeRpcClients peers() {
         return own(
                 new NodeRpcClients(
-                        PKI.of(PeerIdentity.NODE, "l1"),
+                        PKI.of(PeerIdentity.NODE_ROLE, "l1"),
                         () -> log.state().epoch(),
                         TestCluster::mbr,
                         UNHEARD,

@@ -112,12 +112,12 @@ class CatalogReplicatorTest {
         EpochGuard guard = EpochGuard.create(folder.resolve("promise"), TestCluster.FIRST);
         PiecePresenceCheck gate = header -> !missing.contains(header);
         int port =
-                own(GrpcServerHost.builder(PKI.of(PeerIdentity.NODE, node))
+                own(GrpcServerHost.builder(PKI.of(PeerIdentity.NODE_ROLE, node))
                                 .listen(new InetSocketAddress(host, 0))
                                 .service(
                                         new CatalogService(
                                                 database, TestCluster.CLUSTER, guard, gate, alarms),
-                                        Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR))
+                                        Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.OPERATOR_ROLE))
                                 .start())
                         .port();
         return new Served(database, Endpoint.of(host, port));
@@ -195,7 +195,7 @@ class CatalogReplicatorTest {
     private NodeRpcClients peers() {
         return own(
                 new NodeRpcClients(
-                        PKI.of(PeerIdentity.NODE, "l1"),
+                        PKI.of(PeerIdentity.NODE_ROLE, "l1"),
                         () -> TestCluster.FIRST,
                         TestCluster::mbr,
                         alarms,

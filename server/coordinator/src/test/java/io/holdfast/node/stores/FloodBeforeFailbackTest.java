@@ -133,7 +133,7 @@ class FloodBeforeFailbackTest {
 
     private static TlsMaterial member(String id) throws Exception {
         return TlsMaterial.of(
-                AUTHORITY.enrol(PeerIdentity.STORAGE, id, Duration.ofDays(1), List.of()),
+                AUTHORITY.enrol(PeerIdentity.STORAGE_ROLE, id, Duration.ofDays(1), List.of()),
                 InstantSource.system());
     }
 
@@ -157,7 +157,7 @@ class FloodBeforeFailbackTest {
                 GrpcTls.channel(
                         Endpoint.of("127.0.0.1", host.port()),
                         member("from"),
-                        Set.of(PeerIdentity.STORAGE));
+                        Set.of(PeerIdentity.STORAGE_ROLE));
         open.add(channel::shutdownNow);
         Duration soon = Duration.ofMillis(100);
         Instant now = Instant.ofEpochSecond(cluster.now() / 1_000_000);

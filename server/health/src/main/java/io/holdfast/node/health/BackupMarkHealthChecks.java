@@ -17,8 +17,8 @@ public final class BackupMarkHealthChecks {
         List<Fact> facts = new ArrayList<>();
         for (BackupMarks marks : BackupMarks.all(queries.state()).toList()) {
             Optional<StateQueries.Client> client = queries.client(marks.client());
-            if (client.isPresent() && !marks.unresolved().isEmpty()) {
-                facts.add(markedBackup(client.get().name(), marks.unresolved().getFirst()));
+            if (client.isPresent() && !marks.unresolvedBackups().isEmpty()) {
+                facts.add(markedBackup(client.get().name(), marks.unresolvedBackups().getFirst()));
             }
         }
         return facts;

@@ -65,11 +65,11 @@ public final class HealthChecks {
         /** Returns one short line. The client's text is quoted, so that it cannot pass for the server's advice. */
         String summary() {
             String text = message.replaceAll("[\\s\"]+", " ").strip();
-            return text.isEmpty() ? state : state + ", \"" + shortened(text) + "\"";
+            return text.isEmpty() ? state : state + ", \"" + shorten(text) + "\"";
         }
 
         /** Cuts a long message after a sentence, if one ends near the limit. */
-        private static String shortened(String text) {
+        private static String shorten(String text) {
             int end = text.lastIndexOf(". ", MAX_MESSAGE_CHARS);
             return text.length() > MAX_MESSAGE_CHARS && end > MAX_MESSAGE_CHARS / 2
                     ? text.substring(0, end)

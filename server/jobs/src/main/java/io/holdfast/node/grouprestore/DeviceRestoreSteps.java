@@ -91,7 +91,8 @@ final class DeviceRestoreSteps {
 
     private Device readTagAndRestore(StateQueries queries, ClientResource view, Device device)
             throws RemoteException {
-        Identifier read = queries.toPhysical(identifier(view, "READ", SettingsPieceCodec.TAG));
+        Identifier read =
+                queries.toPhysical(identifier(view, "READ", SettingsPieceCodec.READ_LOCATION));
         try (DeviceConnection connection =
                 connectionFactory.connect(read.endpoint(), device.client())) {
             String tag =
@@ -109,7 +110,7 @@ final class DeviceRestoreSteps {
                     view.tag().isPresent(),
                     connection,
                     queries.toPhysical(
-                            identifier(view, "WRITE", SettingsPieceCodec.TAG_AND_SETTINGS)));
+                            identifier(view, "WRITE", SettingsPieceCodec.WRITE_LOCATION)));
         }
     }
 
@@ -117,7 +118,7 @@ final class DeviceRestoreSteps {
         return new Identifier(
                 client.address(),
                 direction,
-                List.of(Identifier.positional(SettingsPieceCodec.METHOD)),
+                List.of(Identifier.positional(SettingsPieceCodec.METHOD_NAME)),
                 location);
     }
 

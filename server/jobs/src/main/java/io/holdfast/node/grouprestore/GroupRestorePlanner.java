@@ -147,7 +147,7 @@ public final class GroupRestorePlanner {
                         .filter(job -> !job.state().hasEnded() && !job.id().equals(id))
                         .count()
                 >= MAX_OPEN_JOBS) {
-            throw refused(
+            throw refusal(
                     MAX_OPEN_JOBS + " group restores have not ended",
                     "Wait, or cancel one; see: holdfast group restores");
         }
@@ -172,7 +172,7 @@ public final class GroupRestorePlanner {
                         .map(Client::view)
                         .filter(c -> c.group().equals(plan.referenceGroup()));
         if (tag == null || client.isEmpty()) {
-            throw refused(
+            throw refusal(
                     "backup %s is not a backup of a device of group '%s'"
                             .formatted(row.piece(), plan.referenceGroup()),
                     "See: holdfast backups");
@@ -180,7 +180,7 @@ public final class GroupRestorePlanner {
         // One compromised reference device would configure all devices of its kind.
         boolean revoked = queries.state().revokedSince().test(row.client(), row.backupTimeMicros());
         if (revoked && !plan.chosen()) {
-            throw refused(
+            throw refusal(
                     "reference device %s was revoked after its backup; nothing was started"
                             .formatted(client.get().name()),
                     "Name a time before it was stolen with --at, or enrol it and back it up again");
@@ -195,9 +195,10 @@ public final class GroupRestorePlanner {
         for (CatalogRecord row : pieces) {
             String who = "Reference device " + queries.client(row.client()).orElseThrow().name();
             attesters.add(
-                    Attester.of(PeerIdentity.AGENT + "/" + row.client(), who, queries.state()));
+                    Attester.of(
+                            PeerIdentity.AGENT_ROLE + "/" + row.client(), who, queries.state()));
         }
-        String subject = PeerIdentity.OPERATOR + "/" + operator;
+        String subject = PeerIdentity.OPERATOR_ROLE + "/" + operator;
         attesters.add(Attester.of(subject, "Operator " + operator, queries.state()));
         return List.copyOf(attesters);
     }
@@ -223,7 +224,7 @@ public final class GroupRestorePlanner {
                         .toList();
         if (clients.stream().noneMatch(c -> c.view().isDevice())
                 || clients.size() > GroupPlan.MOST_DEVICES) {
-            throw refused(
+            throw refusal(
                     "group '%s' has no device, or more than %s clients"
                             .formatted(plan.to(), GroupPlan.MOST_DEVICES),
                     "See: holdfast client list");
@@ -245,7 +246,7 @@ public final class GroupRestorePlanner {
                         DeviceResult.SKIPPED, "It had not joined when the request was signed");
     }
 
-    private static ApiException refused(String reason, String advice) {
+    private static ApiException refusal(String reason, String advice) {
         return ApiException.refused("Refused: " + reason, advice);
     }
 }

@@ -59,7 +59,7 @@ final class AgentTimeouts {
         return stopReason != null;
     }
 
-    synchronized Optional<CancelRequest.Reason> stopReason() {
+    synchronized Optional<CancelRequest.Reason> requestedStopReason() {
         return Optional.ofNullable(stopReason);
     }
 

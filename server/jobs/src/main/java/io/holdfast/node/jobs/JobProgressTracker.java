@@ -177,7 +177,9 @@ public final class JobProgressTracker {
     }
 
     public void appendLog(UUID job, LogLine line) {
-        add(job, new JobView.LogLine(line.getLevel().name(), line.getPath(), line.getMessage()));
+        addLogLine(
+                job,
+                new JobView.LogLine(line.getLevel().name(), line.getPath(), line.getMessage()));
     }
 
     /** Shows in a job's phase, and once in its log, that it is waiting for an unreachable service. */
@@ -187,7 +189,7 @@ public final class JobProgressTracker {
         if (!tracked.progress.getPhase().equals(phase)) {
             tracked.progress = tracked.progress.toBuilder().setPhase(phase).build();
             LOG.warn("Job {} {}: {}", job, phase, cause.getMessage());
-            add(
+            addLogLine(
                     job,
                     new JobView.LogLine(
                             "WARNING", "", "The job " + phase + ": " + cause.getMessage()));
@@ -212,14 +214,14 @@ public final class JobProgressTracker {
     }
 
     void appendError(UUID job, String message) {
-        add(job, new JobView.LogLine("ERROR", "", message));
+        addLogLine(job, new JobView.LogLine("ERROR", "", message));
     }
 
     private static long estimateBytes(JobView.LogLine line) {
         return LINE_OVERHEAD_BYTES + 2L * (line.path().length() + line.message().length());
     }
 
-    private synchronized void add(UUID job, JobView.LogLine line) {
+    private synchronized void addLogLine(UUID job, JobView.LogLine line) {
         TrackedJob tracked = getOrLoad(job);
         if (tracked.skipIfReplayed(line)) {
             return;

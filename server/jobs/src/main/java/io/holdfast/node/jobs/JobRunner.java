@@ -515,7 +515,7 @@ public final class JobRunner implements AutoCloseable {
         } finally {
             follower.preparationContext.detach(before);
         }
-        Optional<CancelRequest.Reason> stopped = follower.timeouts.stopReason();
+        Optional<CancelRequest.Reason> stopped = follower.timeouts.requestedStopReason();
         if (stopped.isPresent()) {
             try {
                 sendStopRequest(job, stopped.get());
@@ -605,7 +605,9 @@ public final class JobRunner implements AutoCloseable {
         if (reported.getState() != Outcome.State.CHECKPOINTED) {
             return reported;
         }
-        if (follower.timeouts.stopReason().equals(Optional.of(CancelRequest.Reason.ON_REQUEST))) {
+        if (follower.timeouts
+                .requestedStopReason()
+                .equals(Optional.of(CancelRequest.Reason.ON_REQUEST))) {
             return reported.toBuilder().setState(Outcome.State.CANCELLED).build();
         }
         if (job.continues().isEmpty()

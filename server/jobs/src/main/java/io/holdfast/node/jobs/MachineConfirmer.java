@@ -144,7 +144,7 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
             for (int i = 0; i < MAX_ATTEMPTS && !sources.isEmpty(); i++) {
                 MachinesInService machines = MachinesInService.of(stateStore.state(), job.client());
                 MachinesInService next =
-                        withConfirmed(stateStore.state(), job, sources, fromMicros);
+                        withJobMachineInService(stateStore.state(), job, sources, fromMicros);
                 if (Set.copyOf(next.changes()).equals(Set.copyOf(machines.changes()))) {
                     return;
                 }
@@ -158,24 +158,28 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
     /**
      * Returns the service record with the job's machine in service for these sources. Pure.
      *
-     * @param proof the job that established the machine's data
+     * @param confirmingJob the job that established the machine's data
      */
-    static MachinesInService withConfirmed(
-            ClusterState state, JobRecord proof, List<String> sources, long fromMicros) {
-        Site machine = JobMachine.siteOf(proof, StateQueries.of(state));
-        long restored = InPlaceRestores.restorePointMicros(state, proof);
+    static MachinesInService withJobMachineInService(
+            ClusterState state, JobRecord confirmingJob, List<String> sources, long fromMicros) {
+        Site machine = JobMachine.siteOf(confirmingJob, StateQueries.of(state));
+        long restored = InPlaceRestores.restorePointMicros(state, confirmingJob);
         ToLongBiFunction<Site, String> known =
                 (of, source) ->
                         LateBackup.newestAvailableMicros(
-                                state, proof.client(), of, source, proof.openedMicros());
-        return MachinesInService.of(state, proof.client())
+                                state,
+                                confirmingJob.client(),
+                                of,
+                                source,
+                                confirmingJob.openedMicros());
+        return MachinesInService.of(state, confirmingJob.client())
                 .withMachineInService(
                         sources,
                         machine,
                         fromMicros,
                         source -> Math.max(restored, known.applyAsLong(machine.peer(), source)))
                 .withMachineInService(
-                        InPlaceRestores.foldersLeftOutdatedBy(proof),
+                        InPlaceRestores.foldersLeftOutdatedBy(confirmingJob),
                         machine.peer(),
                         fromMicros + 1,
                         folder -> known.applyAsLong(machine, folder));

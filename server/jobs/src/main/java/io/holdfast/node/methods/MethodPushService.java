@@ -265,7 +265,8 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     /** The agent's own upgrade comes first, because its methods may need the new version. */
     private static List<String> withAgentFirst(List<String> methods, MethodStatements statements) {
         return Stream.concat(
-                        Stream.of(PackageManifest.AGENT).filter(statements.rollouts()::containsKey),
+                        Stream.of(PackageManifest.AGENT_PACKAGE)
+                                .filter(statements.rollouts()::containsKey),
                         methods.stream())
                 .distinct()
                 .toList();
@@ -329,7 +330,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                 continue;
             }
             String problem = "Method " + method + ": " + result.problem().get();
-            if (result.version().isPresent() || method.equals(PackageManifest.AGENT)) {
+            if (result.version().isPresent() || method.equals(PackageManifest.AGENT_PACKAGE)) {
                 log.accept(line(LogLine.Level.WARNING, problem));
             } else if (result.retryable()) {
                 throw new RemoteException.Unavailable(problem, null);

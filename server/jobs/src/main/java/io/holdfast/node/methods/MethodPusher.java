@@ -151,7 +151,7 @@ final class MethodPusher {
         return new Result(installedVersion(), problem, retryable, List.copyOf(steps), installed);
     }
 
-    private Result failed(String problem) {
+    private Result failureResult(String problem) {
         return result(Optional.of(problem), false);
     }
 
@@ -206,26 +206,26 @@ final class MethodPusher {
     private Result install(Release version) throws InterruptedException, IOException {
         String title = rollout.name() + " " + version;
         if (lastReply.getPlatform().isEmpty()) {
-            return failed(
+            return failureResult(
                     "Its agent is too old to take %s; install a newer one manually, once"
                             .formatted(title));
         }
         Optional<MethodRollout.Item> item = rollout.findPackage(version, lastReply.getPlatform());
         if (item.isEmpty()) {
-            return failed(
+            return failureResult(
                     "There is no package of %s for %s"
                             .formatted(title, LogSanitizer.of(lastReply.getPlatform(), 40)));
         }
         if (!lastReply.getWaiting().equals(item.get().sha256())) {
             Optional<Path> file = mirror.getOrFetch(item.get());
             if (file.isEmpty()) {
-                return failed(
+                return failureResult(
                         "No node that answers has the package of %s. Add it again: holdfast method add FILE"
                                 .formatted(title));
             }
             PushReply reply = send(item.get(), file.get());
             if (!reply.getAcknowledged()) {
-                return failed("Its agent does not acknowledge " + title);
+                return failureResult("Its agent does not acknowledge " + title);
             }
             steps.add("Pushed " + title + ", " + Sizes.of(item.get().bytes()));
             steps.add(
@@ -242,12 +242,12 @@ final class MethodPusher {
             return result(Optional.empty(), false);
         }
         if (!lastReply.getFailure().isEmpty()) {
-            return failed(
+            return failureResult(
                     "%s did not start. %s"
                             .formatted(title, AgentReportTruncator.quoted(lastReply.getFailure())));
         }
         return lastReply.getWaiting().isEmpty()
-                ? failed("Its agent has acknowledged " + title + ", and does not use it")
+                ? failureResult("Its agent has acknowledged " + title + ", and does not use it")
                 : result(Optional.of(title + " starts when no job runs there"), true);
     }
 

@@ -108,12 +108,12 @@ public record RpoCompliance(
                 if (isBackup(job, nowMicros)
                         && job.state() != JobState.OPEN
                         && Source.place(JobPlanner.input(job)).equals(criteria.source())) {
-                    add(job, !criteria.atBothSites() || job.isProtected());
+                    addJob(job, !criteria.atBothSites() || job.isProtected());
                 }
             }
         }
 
-        private void add(JobRecord job, boolean isGreen) {
+        private void addJob(JobRecord job, boolean isGreen) {
             if (!job.isGoodBackup()) {
                 if (goodBackups.isEmpty()) {
                     failedBackups.add(job);

@@ -109,7 +109,7 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
     }
 
     /** Returns the marks that need an operator's attention, oldest first: all suspect ones, and the last mark if it is bad. */
-    public List<MarkedBackup> unresolved() {
+    public List<MarkedBackup> unresolvedBackups() {
         return entries.stream()
                 .filter(entry ->
                         entry.mark() == BackupMark.SUSPECT
@@ -127,7 +127,7 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
             return this;
         }
         List<MarkedBackup> next = new ArrayList<>(entries);
-        if (unresolved().size() >= MAX_SUSPECTS && !isCleanAt(timeMicros)) {
+        if (unresolvedBackups().size() >= MAX_SUSPECTS && !isCleanAt(timeMicros)) {
             // Drop the previous mark instead: the newest backup needs its own, so that clearing
             // others cannot clear it.
             inEffectAt(timeMicros).ifPresent(next::remove);

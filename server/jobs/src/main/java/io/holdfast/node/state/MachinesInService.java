@@ -167,8 +167,8 @@ public record MachinesInService(
     }
 
     /** Whether a source equals {@code parent} or is below it. A WAL source counts as its database server. */
-    public static boolean isIn(String source, String parent) {
-        return ClientResource.isIn(serverOf(source), serverOf(parent));
+    public static boolean isIn(String path, String parent) {
+        return ClientResource.isIn(serverOf(path), serverOf(parent));
     }
 
     private static String serverOf(String source) {

@@ -106,7 +106,7 @@ public final class NodeKeyringFiles implements RaftHostEventListener {
                             TextFiles.decode(Files.readAllBytes(config.mbr())), keyring)) {
                 return false;
             }
-            if (config.hasRole(NodeConfig.STORAGE)) {
+            if (config.hasRole(NodeConfig.STORAGE_ROLE)) {
                 for (Path copy :
                         StoreKeysFile.copyPaths(new NodeStoreBinding(config).storeFolder())) {
                     if (StoreKeysFile.readCopy(copy, _ -> {})

@@ -125,7 +125,7 @@ public final class NodeRpcClients implements AutoCloseable {
         return MediaAgentGrpc.newBlockingStub(
                         channels.channel(
                                 endpoint,
-                                PeerIdentity.AGENT,
+                                PeerIdentity.AGENT_ROLE,
                                 client.toString(),
                                 otherAgentKey(endpoint, client)))
                 .withMaxInboundMessageSize(MAX_AGENT_MESSAGE_BYTES);
@@ -142,7 +142,7 @@ public final class NodeRpcClients implements AutoCloseable {
         return GrpcTls.channel(
                 endpoint,
                 tls,
-                PeerIdentity.AGENT,
+                PeerIdentity.AGENT_ROLE,
                 client.toString(),
                 otherAgentKey(endpoint, client),
                 alarms);
@@ -179,7 +179,7 @@ public final class NodeRpcClients implements AutoCloseable {
                         .get()
                         .resource(client)
                         .flatMap(stored ->
-                                AgentPublicKey.unrevoked(
+                                AgentPublicKey.findUnrevoked(
                                         stored.resource(), site, tls.revocations()));
         return (enrolled.isPresent()
                         && isAgentReachable(
@@ -188,7 +188,7 @@ public final class NodeRpcClients implements AutoCloseable {
                         GrpcTls.channel(
                                 endpoint,
                                 tls,
-                                PeerIdentity.AGENT,
+                                PeerIdentity.AGENT_ROLE,
                                 client.toString(),
                                 otherAgentKey(endpoint, client),
                                 (_, _, _) -> {}),
@@ -263,13 +263,13 @@ public final class NodeRpcClients implements AutoCloseable {
     }
 
     public PoolMemberClient poolMember(Endpoint endpoint) {
-        return new PoolMemberClient(channel(endpoint, PeerIdentity.STORAGE), this::context);
+        return new PoolMemberClient(channel(endpoint, PeerIdentity.STORAGE_ROLE), this::context);
     }
 
     /** Returns a client for the single store at an address, ignoring any pool. */
     public StorageClient store(Endpoint endpoint) {
         return new StorageClient(
-                channel(endpoint, PeerIdentity.STORAGE),
+                channel(endpoint, PeerIdentity.STORAGE_ROLE),
                 this::context,
                 StorageClient.Options.DEFAULT);
     }
@@ -281,19 +281,21 @@ public final class NodeRpcClients implements AutoCloseable {
                         .flatMap(pool -> pool.members().stream())
                         .filter(member -> stores.contains(member.endpoint()))
                         .toList();
-        return new PoolTaskClient(members, at -> channel(at, PeerIdentity.STORAGE), this::context);
+        return new PoolTaskClient(
+                members, at -> channel(at, PeerIdentity.STORAGE_ROLE), this::context);
     }
 
     public GcClient gcClient(Endpoint endpoint) {
-        return new GcClient(channel(endpoint, PeerIdentity.STORAGE), this::context);
+        return new GcClient(channel(endpoint, PeerIdentity.STORAGE_ROLE), this::context);
     }
 
     public CatalogClient catalog(Endpoint endpoint) {
-        return new CatalogClient(channel(endpoint, PeerIdentity.NODE), this::context);
+        return new CatalogClient(channel(endpoint, PeerIdentity.NODE_ROLE), this::context);
     }
 
     public CatalogClient catalog(Endpoint endpoint, Duration deadline) {
-        return new CatalogClient(channel(endpoint, PeerIdentity.NODE), this::context, deadline);
+        return new CatalogClient(
+                channel(endpoint, PeerIdentity.NODE_ROLE), this::context, deadline);
     }
 
     /** Returns a client for the catalog that first recorded this backup, using its address at the active site. */

@@ -99,8 +99,8 @@ public final class PoolQueries {
         for (String id : device.storages()) {
             Mbr mbr = queries.mbr();
             NodeAddress node = mbr.node(id).orElse(null);
-            if (node == null || !node.roles().contains(NodeConfig.STORAGE)) {
-                throw refused(
+            if (node == null || !node.roles().contains(NodeConfig.STORAGE_ROLE)) {
+                throw refusal(
                         device,
                         "there is no node " + id + " with a storage",
                         "Add one: holdfast node add --help");
@@ -109,7 +109,7 @@ public final class PoolQueries {
             Endpoint name = queries.addressAt(device.storage(), site).orElse(null);
             if (name == null
                     || (!isAtSite(mbr, name, site) && poolAt(queries.state(), name).isEmpty())) {
-                throw refused(
+                throw refusal(
                         device,
                         "no node of site %s serves %s".formatted(site.word(), device.storage()),
                         "See: holdfast replication list");
@@ -127,7 +127,7 @@ public final class PoolQueries {
                                             queries.addressAt(other.storage(), site)
                                                     .equals(Optional.of(store)));
             if (ofAnotherPool || ofAnotherDevice) {
-                throw refused(
+                throw refusal(
                         device,
                         "the storage of node " + id + " serves another device",
                         "A store belongs to one pool; see: holdfast storage pool");
@@ -135,7 +135,7 @@ public final class PoolQueries {
             List<PoolMap.Member> members = configured.computeIfAbsent(name, _ -> new ArrayList<>());
             members.add(new PoolMap.Member(id, store));
             if (members.size() > PoolMap.MAX_MEMBERS) {
-                throw refused(
+                throw refusal(
                         device,
                         "a pool has at most " + PoolMap.MAX_MEMBERS + " storages",
                         "Name fewer, or make another device");
@@ -159,14 +159,14 @@ public final class PoolQueries {
                     continue;
                 }
                 if (other.bucket().isPresent()) {
-                    throw refused(
+                    throw refusal(
                             device,
                             "device " + other.name() + " keeps the same storage in a bucket",
                             "A pool keeps nothing in a bucket");
                 }
                 if (other.storages().stream()
                         .anyMatch(id -> queries.mbr().siteOf(id).equals(Optional.of(site)))) {
-                    throw refused(
+                    throw refusal(
                             device,
                             "device %s has the same storage, and names its members"
                                     .formatted(other.name()),
@@ -182,7 +182,7 @@ public final class PoolQueries {
         return pools.stream().filter(pool -> pool.members().size() > 1).toList();
     }
 
-    private static ApiException refused(DeviceResource device, String reason, String advice) {
+    private static ApiException refusal(DeviceResource device, String reason, String advice) {
         return ApiException.refused(
                 "Refused the storages of device '" + device.name() + "': " + reason, advice);
     }

@@ -202,7 +202,7 @@ public final class StateQueries {
         } catch (FormatException e) {
             return uri;
         }
-        return peer.role().equals(PeerIdentity.AGENT)
+        return peer.role().equals(PeerIdentity.AGENT_ROLE)
                 ? "client "
                         + parseUuid(peer.id())
                                 .flatMap(this::client)

@@ -266,12 +266,12 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
         }
 
         @Override
-        public List<Setting> read() {
+        public List<Setting> readSettings() {
             return settings(plan);
         }
 
         @Override
-        public void write(List<Setting> settings) {
+        public void writeSettings(List<Setting> settings) {
             plan = settings.getFirst().getValue().toStringUtf8();
             written++;
             writes.incrementAndGet();

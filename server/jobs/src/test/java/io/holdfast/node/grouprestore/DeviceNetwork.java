@@ -40,7 +40,7 @@ final class DeviceNetwork implements AutoCloseable {
     DeviceNetwork(DeviceFleet fleet) {
         peers =
                 new NodeRpcClients(
-                        DeviceFleet.PKI.of(PeerIdentity.NODE, "l1"),
+                        DeviceFleet.PKI.of(PeerIdentity.NODE_ROLE, "l1"),
                         () -> TestCluster.FIRST,
                         TestCluster::mbr,
                         (who, kind, _) -> fleet.alarms.add(who + " " + kind),
@@ -56,7 +56,7 @@ final class DeviceNetwork implements AutoCloseable {
 
     /** Lets a house listen, with a certificate of this client. */
     void connect(House house, UUID as) throws IOException {
-        TlsMaterial tls = DeviceFleet.PKI.of(PeerIdentity.AGENT, as.toString());
+        TlsMaterial tls = DeviceFleet.PKI.of(PeerIdentity.AGENT_ROLE, as.toString());
         house.pair =
                 new DeviceFleet.Pair(
                         tls.chain().getFirst().getPublicKey(),

@@ -38,7 +38,8 @@ class LateBackupTest {
 
     private void confirm(JobRecord job, List<String> sources) {
         dr.apply(
-                MachineConfirmer.withConfirmed(dr.state(), job, sources, job.openedMicros() + 1)
+                MachineConfirmer.withJobMachineInService(
+                                dr.state(), job, sources, job.openedMicros() + 1)
                         .toCommand());
     }
 

@@ -92,7 +92,7 @@ class MethodPushServiceTest implements MethodPushService.Peers {
     @BeforeEach
     void start(@TempDir Path temp) throws Exception {
         agent =
-                GrpcServerHost.builder(PKI.of(PeerIdentity.AGENT, TestCluster.CRIT.toString()))
+                GrpcServerHost.builder(PKI.of(PeerIdentity.AGENT_ROLE, TestCluster.CRIT.toString()))
                         .listen(new InetSocketAddress("127.10.11.22", 0))
                         .service(
                                 new MediaAgentGrpc.MediaAgentImplBase() {
@@ -122,7 +122,7 @@ class MethodPushServiceTest implements MethodPushService.Peers {
                                         List.of("linux-x64"),
                                         JoinToken.digest("x"),
                                         1))
-                        .staged(one, 100, List.of())
+                        .withStagedVersion(one, 100, List.of())
                         .withTimestamp(Instant.EPOCH);
         cluster.put(
                         TestCluster.client("crit", "127.10.11.22:" + agent.port(), "")
@@ -131,7 +131,7 @@ class MethodPushServiceTest implements MethodPushService.Peers {
         InstantSource clock = InstantSource.system();
         peers =
                 new NodeRpcClients(
-                        PKI.of(PeerIdentity.NODE, "l1"),
+                        PKI.of(PeerIdentity.NODE_ROLE, "l1"),
                         () -> TestCluster.FIRST,
                         TestCluster::mbr,
                         (_, _, _) -> {},

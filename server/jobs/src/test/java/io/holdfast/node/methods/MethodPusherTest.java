@@ -60,7 +60,7 @@ class MethodPusherTest {
                     }
                 };
         MethodRollout rollout =
-                MethodRollout.none("tar").withPackage(ITEM).staged(ONE, 100, List.of());
+                MethodRollout.none("tar").withPackage(ITEM).withStagedVersion(ONE, 100, List.of());
         MethodStatements said = new MethodStatements(List.of(), Map.of("tar", rollout), "");
         return new MethodPusher(
                         agent,

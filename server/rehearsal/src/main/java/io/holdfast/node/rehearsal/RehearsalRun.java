@@ -282,7 +282,7 @@ final class RehearsalRun {
     private static RehearsalGrpc.RehearsalBlockingStub agent(
             RehearsalSandbox sandbox, Endpoint at, UUID client, Duration limit) {
         return RehearsalGrpc.newBlockingStub(
-                        sandbox.channels().channel(at, PeerIdentity.AGENT, client.toString()))
+                        sandbox.channels().channel(at, PeerIdentity.AGENT_ROLE, client.toString()))
                 .withDeadlineAfter(limit.toMillis(), TimeUnit.MILLISECONDS);
     }
 

@@ -134,7 +134,7 @@ public final class RehearsalRunner implements AutoCloseable {
 
     private synchronized void begin() {
         if (closed || running) {
-            throw refused(
+            throw refusal(
                     closed ? "this node is stopping" : "another rehearsal is in progress",
                     "Try again when it has ended");
         }
@@ -154,7 +154,7 @@ public final class RehearsalRunner implements AutoCloseable {
         notifyAll();
     }
 
-    private ApiException refused(String why, String hint) {
+    private ApiException refusal(String why, String hint) {
         return ApiErrors.refusedIn(
                 guard.max(),
                 siteDriver.role(),
@@ -166,25 +166,25 @@ public final class RehearsalRunner implements AutoCloseable {
         Path identity =
                 config.rehearsalIdentity()
                         .orElseThrow(() ->
-                                refused(
+                                refusal(
                                         "it has no certificate of role rehearsal",
                                         "Name its folder with rehearsalIdentity in node.yml, and enrol the node again: holdfast node enrol %s"
                                                 .formatted(config.node())));
         try {
             TlsMaterial tls = TlsMaterial.load(identity, clock);
-            if (!tls.identity().role().equals(PeerIdentity.REHEARSAL)) {
+            if (!tls.identity().role().equals(PeerIdentity.REHEARSAL_ROLE)) {
                 throw new IOException(
                         identity + " is of role " + tls.identity().role() + ", not rehearsal");
             }
             return tls;
         } catch (IOException e) {
-            throw refused(ErrorText.of(e), "Re-enrol it");
+            throw refusal(ErrorText.of(e), "Re-enrol it");
         }
     }
 
     private RehearsalView rehearse(UUID id, Requests.Rehearsal request) {
         if (!canRehearse()) {
-            throw refused(
+            throw refusal(
                     "it is "
                             + siteDriver.role()
                             + (store.isPresent() && catalog.isPresent()
@@ -196,7 +196,7 @@ public final class RehearsalRunner implements AutoCloseable {
                         stateStore.state(),
                         config.listen().endpointAt(config.listen().storage().orElseThrow()))
                 .isEmpty()) {
-            throw refused(
+            throw refusal(
                     "its storage has left the pool, and a sandbox needs catalog and store on one node",
                     "Name it among the device's storages again; see: holdfast storage pool");
         }

@@ -147,7 +147,7 @@ final class RehearsalSandbox implements AutoCloseable {
                                     .listen(
                                             new InetSocketAddress(
                                                     BindAddressChooser.bindHost(source.host()), 0))
-                                    .service(service, Set.of(PeerIdentity.AGENT))
+                                    .service(service, Set.of(PeerIdentity.AGENT_ROLE))
                                     .start());
             storagePort = storage.port();
             channels = own(new ChannelCache(source.tls()));

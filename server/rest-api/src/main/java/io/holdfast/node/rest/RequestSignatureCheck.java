@@ -43,7 +43,7 @@ final class RequestSignatureCheck {
 
     RequestSignatureCheck(TlsMaterial tls, InstantSource clock) {
         this.tls = tls;
-        this.operatorTrust = tls.trustManager(Set.of(PeerIdentity.OPERATOR));
+        this.operatorTrust = tls.trustManager(Set.of(PeerIdentity.OPERATOR_ROLE));
         this.clock = clock;
     }
 
@@ -58,13 +58,13 @@ final class RequestSignatureCheck {
             operatorTrust.checkClientTrusted(request.chain().toArray(X509Certificate[]::new), "EC");
             signer = PeerIdentity.from(request.chain().getFirst());
         } catch (CertificateException e) {
-            throw refused(
+            throw refusal(
                     request,
                     "its signer is not an operator of this cluster: " + e.getMessage(),
                     "Use the operator context that init wrote (--context).");
         }
         if (!request.isSignedFor(tls.identity().cluster())) {
-            throw refused(
+            throw refusal(
                     request,
                     "it is not what operator " + signer.id() + " has signed",
                     "Somebody between operator and node %s has changed it, or signs wrongly; see docs/api.md."
@@ -74,7 +74,7 @@ final class RequestSignatureCheck {
         synchronized (contentByOperation) {
             String before = contentByOperation.putIfAbsent(request.operation(), request.content());
             if (before != null && !before.equals(request.content())) {
-                throw refused(
+                throw refusal(
                         request,
                         "its operation id was used for another request",
                         "Use a new id for each operation.");
@@ -92,7 +92,7 @@ final class RequestSignatureCheck {
     private void requireRecent(SignedRequest request, PeerIdentity signer) {
         Instant now = clock.instant();
         if (Duration.between(request.time(), now).abs().compareTo(MAX_CLOCK_SKEW) > 0) {
-            throw refused(
+            throw refusal(
                     request,
                     "operator %s signed it at %s, and at node %s it is %s, more than %s minutes apart"
                             .formatted(
@@ -105,7 +105,7 @@ final class RequestSignatureCheck {
         }
     }
 
-    private static Forbidden refused(SignedRequest request, String reason, String advice) {
+    private static Forbidden refusal(SignedRequest request, String reason, String advice) {
         return new Forbidden(" " + request + ": " + reason + ".", advice);
     }
 }

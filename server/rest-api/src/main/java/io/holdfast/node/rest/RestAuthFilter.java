@@ -69,7 +69,10 @@ final class RestAuthFilter {
     /** Returns the name in the request's client certificate, even if the request was refused. */
     static String peerName(HttpRequest<?> request) {
         return request.getAttribute(PEER_ATTRIBUTE, PeerIdentity.class)
-                .map(p -> p.role().equals(PeerIdentity.OPERATOR) ? p.id() : p.role() + " " + p.id())
+                .map(p ->
+                        p.role().equals(PeerIdentity.OPERATOR_ROLE)
+                                ? p.id()
+                                : p.role() + " " + p.id())
                 .orElse("(nobody)");
     }
 
@@ -101,8 +104,8 @@ final class RestAuthFilter {
             X509Certificate certificate = certificate(request);
             PeerIdentity peer = PeerIdentity.from(certificate);
             boolean exempt =
-                    peer.role().equals(PeerIdentity.NODE)
-                            || peer.role().equals(PeerIdentity.OPERATOR)
+                    peer.role().equals(PeerIdentity.NODE_ROLE)
+                            || peer.role().equals(PeerIdentity.OPERATOR_ROLE)
                                     && CertifiedRights.ofOrNone(certificate).isAdministrator();
             return exempt ? Optional.empty() : Optional.of(peer.subject());
         } catch (CertificateException e) {
@@ -139,7 +142,7 @@ final class RestAuthFilter {
         } catch (Forbidden e) {
             // An operator may just have a wrong clock or context; from any other peer, a refused
             // request is suspicious.
-            if (!peer.role().equals(PeerIdentity.OPERATOR)) {
+            if (!peer.role().equals(PeerIdentity.OPERATOR_ROLE)) {
                 alarms.raise(peer.uri(), SecurityAlarmSink.REQUEST, String.valueOf(e.getMessage()));
             }
             throw e;
@@ -148,14 +151,14 @@ final class RestAuthFilter {
 
     private Caller resolveCaller(
             PeerIdentity peer, Rights rights, HttpRequest<?> request, byte[] body) {
-        if (peer.role().equals(PeerIdentity.PORTAL)) {
+        if (peer.role().equals(PeerIdentity.PORTAL_ROLE)) {
             return resolvePortalCaller(peer, request, body);
         }
         if (isPortalRoute(request)) {
             throw new Forbidden(": only a portal signs data owners in", CONTEXT_ADVICE);
         }
-        boolean isNode = peer.role().equals(PeerIdentity.NODE);
-        if (!isNode && !peer.role().equals(PeerIdentity.OPERATOR)) {
+        boolean isNode = peer.role().equals(PeerIdentity.NODE_ROLE);
+        if (!isNode && !peer.role().equals(PeerIdentity.OPERATOR_ROLE)) {
             throw new Forbidden(
                     ": the REST API is for operators and nodes, and this certificate is of %s %s"
                             .formatted(Letters.lower(peer.role()), peer.id()),
@@ -244,7 +247,7 @@ final class RestAuthFilter {
 
     private Caller verifySigner(PeerIdentity peer, SignedRequest request, String from) {
         PeerIdentity signer = signatureCheck.verify(request);
-        boolean forwarded = peer.role().equals(PeerIdentity.NODE);
+        boolean forwarded = peer.role().equals(PeerIdentity.NODE_ROLE);
         if (!forwarded && !peer.equals(signer)) {
             throw new Forbidden(
                     " " + request + ": " + signer + " signed it, and " + peer + " sends it.",

@@ -28,7 +28,7 @@ final class RestConnectionLimits
 
     /** The roles whose requests are buffered, for {@link RestAuthFilter} to check. */
     private static final Set<String> ALLOWED_ROLES =
-            Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR, PeerIdentity.PORTAL);
+            Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.OPERATOR_ROLE, PeerIdentity.PORTAL_ROLE);
 
     private final SecurityAlarmSink alarms;
     private final HandshakeMemoryLimiter handshakeLimiter = new HandshakeMemoryLimiter();

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class RestConnectionLimitsTest {
     private final TestPki pki = new TestPki(FakeNodeApi.CLUSTER);
-    private final TlsMaterial node = pki.of(PeerIdentity.NODE, "l1");
+    private final TlsMaterial node = pki.of(PeerIdentity.NODE_ROLE, "l1");
     private final List<String> alarms = new CopyOnWriteArrayList<>();
     @AutoClose private final TestListener listener = new TestListener();
 
@@ -55,7 +55,7 @@ class RestConnectionLimitsTest {
     }
 
     private static Socket connect(TlsMaterial peer, int port) throws IOException {
-        return peer.sslContext(Set.of(PeerIdentity.NODE))
+        return peer.sslContext(Set.of(PeerIdentity.NODE_ROLE))
                 .getSocketFactory()
                 .createSocket("127.0.0.1", port);
     }
@@ -74,7 +74,7 @@ class RestConnectionLimitsTest {
 
     @Test
     void anAlarmNamesOnlyWhoHasProvenHisKey() throws Exception {
-        TlsMaterial evil = pki.of(PeerIdentity.AGENT, "evil");
+        TlsMaterial evil = pki.of(PeerIdentity.AGENT_ROLE, "evil");
         char[] password = {'x'};
         KeyStore copied = KeyStore.getInstance("PKCS12");
         copied.load(null, null);
@@ -82,13 +82,13 @@ class RestConnectionLimitsTest {
                 "x",
                 evil.key(),
                 password,
-                pki.of(PeerIdentity.AGENT, "victim").chain().toArray(Certificate[]::new));
+                pki.of(PeerIdentity.AGENT_ROLE, "victim").chain().toArray(Certificate[]::new));
         KeyManagerFactory keys = KeyManagerFactory.getInstance("SunX509");
         keys.init(copied, password);
         SSLContext posing = SSLContext.getInstance("TLSv1.3");
         posing.init(
                 keys.getKeyManagers(),
-                new TrustManager[] {evil.trustManager(Set.of(PeerIdentity.NODE))},
+                new TrustManager[] {evil.trustManager(Set.of(PeerIdentity.NODE_ROLE))},
                 null);
         try (RestServer server = serve();
                 Socket asVictim =
@@ -102,8 +102,8 @@ class RestConnectionLimitsTest {
 
     @Test
     void whatAnAgentSendsWithTheEndOfItsHandshakeIsNotRead() {
-        assertThat(isReadWithTheHandshake(pki.of(PeerIdentity.OPERATOR, "ada"))).isTrue();
-        assertThat(isReadWithTheHandshake(pki.of(PeerIdentity.AGENT, "evil"))).isFalse();
+        assertThat(isReadWithTheHandshake(pki.of(PeerIdentity.OPERATOR_ROLE, "ada"))).isTrue();
+        assertThat(isReadWithTheHandshake(pki.of(PeerIdentity.AGENT_ROLE, "evil"))).isFalse();
     }
 
     private boolean isReadWithTheHandshake(TlsMaterial peer) {
@@ -128,7 +128,7 @@ class RestConnectionLimitsTest {
 
     @Test
     void aPeerHasSoManyConnectionsAndTakesNobodyElses() throws Exception {
-        TlsMaterial ada = pki.of(PeerIdentity.OPERATOR, "ada");
+        TlsMaterial ada = pki.of(PeerIdentity.OPERATOR_ROLE, "ada");
         List<Socket> open = new ArrayList<>();
         try (RestServer server = serve()) {
             for (int i = 0; i < HttpConnectionLimiter.MAX_CONNECTIONS_PER_PEER; i++) {
@@ -136,7 +136,8 @@ class RestConnectionLimitsTest {
                 assertThat(isAnswered(open.getLast())).isTrue();
             }
             try (Socket tooMany = connect(ada, server.port());
-                    Socket other = connect(pki.of(PeerIdentity.OPERATOR, "bob"), server.port())) {
+                    Socket other =
+                            connect(pki.of(PeerIdentity.OPERATOR_ROLE, "bob"), server.port())) {
                 assertThat(isAnswered(tooMany)).isFalse();
                 assertThat(alarms).containsExactly("request " + ada.identity().uri());
                 assertThat(isAnswered(other)).isTrue();

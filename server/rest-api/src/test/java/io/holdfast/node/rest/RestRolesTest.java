@@ -122,7 +122,7 @@ class RestRolesTest {
         if (signed) {
             InstantSource clock = InstantSource.system();
             SignedRequest.sign(
-                            new TlsIdentity(pki.of(PeerIdentity.OPERATOR, "ada")),
+                            new TlsIdentity(pki.of(PeerIdentity.OPERATOR_ROLE, "ada")),
                             words[0],
                             path,
                             body.getBytes(StandardCharsets.UTF_8),
@@ -147,8 +147,8 @@ class RestRolesTest {
         context.init(
                 null,
                 new TrustManager[] {
-                    pki.of(PeerIdentity.AGENT, "x")
-                            .trustManager(java.util.Set.of(PeerIdentity.NODE))
+                    pki.of(PeerIdentity.AGENT_ROLE, "x")
+                            .trustManager(java.util.Set.of(PeerIdentity.NODE_ROLE))
                 },
                 random);
         return HttpClient.newBuilder()

@@ -154,7 +154,7 @@ public final class SessionManager implements AutoCloseable {
                 X509Certificate own = session.tls.chain().getFirst();
                 nodeTls.revocations()
                         .check(
-                                PeerIdentity.OPERATOR + "/" + session.name(),
+                                PeerIdentity.OPERATOR_ROLE + "/" + session.name(),
                                 own.getNotBefore().toInstant());
                 if (tokenSealer.clock().instant().isBefore(own.getNotAfter().toInstant())) {
                     return Optional.of(session);
@@ -186,7 +186,7 @@ public final class SessionManager implements AutoCloseable {
                 account.openSecrets(claim.opener())
                         .orElseThrow(() -> new CertificateException("it was encrypted again"));
         List<X509Certificate> chain = account.chain();
-        if (!nodeTls.verifySigner(chain, PeerIdentity.OPERATOR).id().equals(account.name())) {
+        if (!nodeTls.verifySigner(chain, PeerIdentity.OPERATOR_ROLE).id().equals(account.name())) {
             throw new IOException("its certificate is somebody else's");
         }
         Path folder = OperatorFolder.newInMemoryFileSystem(MAX_FOLDER_BYTES).getPath("/operator");

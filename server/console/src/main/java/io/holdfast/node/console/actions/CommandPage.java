@@ -167,7 +167,7 @@ public record CommandPage(
                         .orElseThrow(() ->
                                 ApiException.notFound(
                                         "The console has no command " + words + ".",
-                                        CommandFormSpec.excluded()
+                                        CommandFormSpec.exclusionReasons()
                                                 .getOrDefault(words, "See All commands.")));
         CommandRunner.requirePermission(request, spec);
         return spec;
