@@ -247,8 +247,7 @@ public final class AddressResolver {
                                 + " --dr-address HOST"
                         : "Refused "
                                 + address
-                                + ": no Replication row and no client's DR address maps it, and it"
-                                + " is served at DR now. See: holdfast replication add"
+                                + ": no Replication row and no client's DR address maps it, and it is served at DR now. See: holdfast replication add"
                                 + " --help");
     }
 }

@@ -37,8 +37,7 @@ final class PromoteTransitions {
                     state.refuse(
                             "the other site answers: "
                                     + describePeers(event)
-                                    + ". Use switchover for a planned move, or --force if it must"
-                                    + " not go on.");
+                                    + ". Use switchover for a planned move, or --force if it must not go on.");
                 } else if (StretchedClusterTransitions.tryTakeoverInLineage(state, event)) {
                     return;
                 } else {

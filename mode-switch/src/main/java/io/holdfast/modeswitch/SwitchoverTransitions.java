@@ -39,8 +39,7 @@ final class SwitchoverTransitions {
             state.refuse(
                     "nodes of this site do not answer: "
                             + new TreeSet<>(event.silentMembers())
-                            + ". Start them. One that is permanently lost is"
-                            + " replaced at its address; see: holdfast readmit --help");
+                            + ". Start them. One that is permanently lost is replaced at its address; see: holdfast readmit --help");
         } else {
             state.become(SiteRole.DRAINING);
             state.attempt =

@@ -165,10 +165,7 @@ public final class CronSchedule {
             }
             if (high < low) {
                 throw new FormatException(
-                        ERROR_SUBJECT,
-                        text,
-                        from,
-                        "a range whose end is not before its" + " beginning");
+                        ERROR_SUBJECT, text, from, "a range whose end is not before its beginning");
             }
         }
         long bits = 0;

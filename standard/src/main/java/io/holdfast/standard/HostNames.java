@@ -55,8 +55,7 @@ final class HostNames {
                         subject,
                         text,
                         at,
-                        "an IPv4 address, an IPv6 address in brackets, or a host name of letters,"
-                                + " digits and hyphens");
+                        "an IPv4 address, an IPv6 address in brackets, or a host name of letters, digits and hyphens");
             }
             at += label.length() + 1;
         }
@@ -65,8 +64,7 @@ final class HostNames {
                     subject,
                     text,
                     position,
-                    "four numbers from 0 to 255 without leading zeros, or a host name whose last"
-                            + " label is not a number");
+                    "four numbers from 0 to 255 without leading zeros, or a host name whose last label is not a number");
         }
         return name;
     }

@@ -3,8 +3,7 @@ package io.holdfast.chunk;
 /** The error text for format 1, in which backups were stored before release 0.1. */
 public final class LegacyFormatMessage {
     public static final String MIGRATION_ADVICE =
-            "Keep that cluster's files, make a new cluster in another folder, and bring them over:"
-                    + " holdfast import holdfast-1 --help";
+            "Keep that cluster's files, make a new cluster in another folder, and bring them over: holdfast import holdfast-1 --help";
 
     private LegacyFormatMessage() {}
 

@@ -54,8 +54,7 @@ final class RaftFolder {
                             + free / 1_000_000
                             + " MB free, and the cluster state needs "
                             + settings.freeSpaceMinBytes() / 1_000_000
-                            + " MB to go on. Free some, or make the disk larger, then start this node"
-                            + " again; nothing is lost");
+                            + " MB to go on. Free some, or make the disk larger, then start this node again; nothing is lost");
         }
     }
 

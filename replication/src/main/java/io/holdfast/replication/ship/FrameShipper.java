@@ -467,8 +467,7 @@ public final class FrameShipper implements AutoCloseable {
             LogPosition from = cursor.load();
             if (from.compareTo(localStore.durableEnd()) > 0) {
                 log.warn(
-                        "The cursor to {} is at {}, beyond the end {} of the local log; beginning"
-                                + " from the start",
+                        "The cursor to {} is at {}, beyond the end {} of the local log; beginning from the start",
                         peerName,
                         from,
                         localStore.durableEnd());

@@ -82,8 +82,7 @@ final class DrillCommand implements Callable<Integer> {
             names = "--dr-storage",
             paramLabel = "disk|s3",
             description =
-                    "Where DR keeps them. Default: disk. For s3 the drill starts a server of its own,"
-                            + " which only a checkout has.")
+                    "Where DR keeps them. Default: disk. For s3 the drill starts a server of its own, which only a checkout has.")
     String drStorage = "disk";
 
     @Option(

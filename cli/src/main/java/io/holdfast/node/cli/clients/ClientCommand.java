@@ -244,8 +244,7 @@ public final class ClientCommand {
                 throw CliException.failed(
                         "There is no group " + group + "; client " + name + " was not added.",
                         groups.isEmpty()
-                                ? "No groups yet. A new cluster creates its default"
-                                        + " groups shortly after startup; try again in a moment."
+                                ? "No groups yet. A new cluster creates its default groups shortly after startup; try again in a moment."
                                 : "Groups: " + String.join(", ", groups) + ".");
             }
             DedupDomainAssigner domains = new DedupDomainAssigner(cluster, passphraseFile);
@@ -504,8 +503,7 @@ public final class ClientCommand {
                             + old.name()
                             + (undo
                                     ? " is backed up again."
-                                    : " is retired. Its backups can be restored until they"
-                                            + " expire."));
+                                    : " is retired. Its backups can be restored until they expire."));
             return ExitCode.DONE;
         }
     }

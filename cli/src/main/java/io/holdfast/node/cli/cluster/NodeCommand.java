@@ -127,8 +127,7 @@ public final class NodeCommand {
             description = {
                 "Refuse a node from now on, at both sites, within seconds: its certificates of"
                         + " every role, and every agent's certificate that it issued. Those agents are"
-                        + " renewed by the other nodes of their site; a site without another node"
-                        + " needs: client enrol.",
+                        + " renewed by the other nodes of their site; a site without another node needs: client enrol.",
                 "If it is the leader, move the cluster first: holdfast switchover, or failover."
             },
             footer = {"", "Example: holdfast node revoke l2 --reason 'disk was stolen'"})

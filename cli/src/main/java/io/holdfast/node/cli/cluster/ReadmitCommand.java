@@ -49,8 +49,7 @@ public final class ReadmitCommand extends ApiCommand {
             names = "--lost",
             paramLabel = "NODE",
             description = {
-                "Another node of the same site that is stopped and has lost its disk, too; may be"
-                        + " repeated.",
+                "Another node of the same site that is stopped and has lost its disk, too; may be repeated.",
                 "Never start one that you named here with a disk that came back: readmit it."
             })
     private Set<String> lostNodes = new TreeSet<>();

@@ -213,8 +213,7 @@ public final class RecoveryCommands {
                 names = "--above",
                 paramLabel = "EPOCH",
                 description =
-                        "Continue above this epoch (failover counter). Needed if"
-                                + " the store is a copy from before an earlier recovery.")
+                        "Continue above this epoch (failover counter). Needed if the store is a copy from before an earlier recovery.")
         private @Nullable String aboveEpoch;
 
         @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();

@@ -47,8 +47,7 @@ public final class ServerCommand implements Callable<Integer> {
             paramLabel = "ID",
             description = {
                 "Abandon the permanently lost chunk store with this id: create a new one, or use the one present.",
-                "Without it, a node whose store is missing (e.g. an"
-                        + " unmounted disk) refuses to start and prints the id."
+                "Without it, a node whose store is missing (e.g. an unmounted disk) refuses to start and prints the id."
             })
     private @Nullable UUID lostStore;
 

@@ -86,8 +86,7 @@ public final class ReplicationCommand {
             output.result(
                     rows,
                     table.toStringOr(
-                            "No rows: no address could be resolved after a"
-                                    + " failover. Add one: holdfast replication add --help"));
+                            "No rows: no address could be resolved after a failover. Add one: holdfast replication add --help"));
             return ExitCode.DONE;
         }
     }

@@ -70,8 +70,7 @@ public final class JobCommand {
                 names = "--passphrase-file",
                 paramLabel = "FILE",
                 description =
-                        "To restore a backup of another client. First line:"
-                                + " the passphrase that opens the data key. Default: ask.")
+                        "To restore a backup of another client. First line: the passphrase that opens the data key. Default: ask.")
         private @Nullable Path passphraseFile;
 
         @Override
@@ -235,8 +234,7 @@ public final class JobCommand {
                     .orElseThrow(() ->
                             CliException.failed(
                                     "No client has its agent at " + address + ".",
-                                    "Identifiers name the local site's addresses; see: holdfast"
-                                            + " client list."));
+                                    "Identifiers name the local site's addresses; see: holdfast client list."));
         }
     }
 }

@@ -118,8 +118,7 @@ public final class RestoreCommand extends ApiCommand {
     @Option(
             names = {"-n", "--dry-run"},
             description =
-                    "Only show what would be restored, replaced and kept;"
-                            + " the job's log names each file that would be replaced.")
+                    "Only show what would be restored, replaced and kept; the job's log names each file that would be replaced.")
     private boolean dryRun;
 
     @Option(

@@ -47,8 +47,7 @@ import picocli.CommandLine.Option;
         name = "apply",
         description = {
             "Apply a configuration file in the format of 'export'. Shows the changes, and any loss they cause, first.",
-            "Resources missing from the file are kept unless --prune is"
-                    + " given. A new client's agents get their keys and certificates.",
+            "Resources missing from the file are kept unless --prune is given. A new client's agents get their keys and certificates.",
             "Safe to repeat after an interruption. The client that was being added"
                     + " may lack its certificates: holdfast client enrol NAME gives it new ones."
         },

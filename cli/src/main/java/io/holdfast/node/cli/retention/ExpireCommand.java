@@ -25,8 +25,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "expire",
         description = {
-            "Expire backups regardless of their policy. All or"
-                    + " nothing: refused if any is locked or under a legal hold.",
+            "Expire backups regardless of their policy. All or nothing: refused if any is locked or under a legal hold.",
             "For a week (undeleteSeconds in node.yml) it can be undone: holdfast undelete. After"
                     + " that they cannot be restored, and data that only they use is deleted at each site.",
             "--client expires a client's orphaned data: stored, but in no catalog and without a known job. If all catalogs have lost rows, these are real backups: rebuild a catalog first. For a revoked client it also expires backups that only the passive site has."

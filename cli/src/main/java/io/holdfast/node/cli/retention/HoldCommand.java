@@ -86,8 +86,7 @@ public final class HoldCommand {
             },
             footer = {
                 "",
-                "Example: holdfast hold release 0192f3c4-5e6f-7a8b-9c0d-1e2f3a4b5c6d --reason"
-                        + " closed"
+                "Example: holdfast hold release 0192f3c4-5e6f-7a8b-9c0d-1e2f3a4b5c6d --reason closed"
             })
     static final class ReleaseHold extends ApiCommand {
         @Parameters(index = "0", paramLabel = "HOLD", description = "See: holdfast hold list.")

@@ -219,8 +219,7 @@ public final class RetentionCommand {
                             + (wanted.forever()
                                     ? ""
                                     : ". What it no longer keeps expires in a week"
-                                            + " (undeleteSeconds in node.yml), unless it is changed"
-                                            + " back."));
+                                            + " (undeleteSeconds in node.yml), unless it is changed back."));
             return ExitCode.DONE;
         }
 

@@ -28,8 +28,7 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "Example: holdfast undelete",
-            "         holdfast undelete 0192f3c4-5e6f-7a8b-9c0d-1e2f3a4b5c6d --reason 'needed after"
-                    + " all'"
+            "         holdfast undelete 0192f3c4-5e6f-7a8b-9c0d-1e2f3a4b5c6d --reason 'needed after all'"
         })
 public final class UndeleteCommand extends ApiCommand {
     @Parameters(

@@ -281,8 +281,7 @@ final class BucketCommands {
                 names = "--as-of",
                 paramLabel = "TIME",
                 description =
-                        "Ignore objects written after this time, e.g. with"
-                                + " a stolen key: 2d (ago), or '2026-12-19 14:30'.")
+                        "Ignore objects written after this time, e.g. with a stolen key: 2d (ago), or '2026-12-19 14:30'.")
         private @Nullable String asOf;
 
         @Override

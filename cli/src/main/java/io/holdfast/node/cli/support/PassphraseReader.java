@@ -102,8 +102,7 @@ public final class PassphraseReader {
                 Terminal.find()
                         .orElseThrow(() ->
                                 CliException.usage(
-                                        "A passphrase is needed, and there is no terminal"
-                                                + " to ask at.",
+                                        "A passphrase is needed, and there is no terminal to ask at.",
                                         "Use " + option + " FILE."));
         char[] one = terminal.readPassword(question);
         char[] two = confirm ? terminal.readPassword("Again: ") : one;

@@ -93,8 +93,7 @@ public final class ResourceFieldOptions {
         if (values.length > 1 && Arrays.stream(values).anyMatch(String::isBlank)) {
             throw CliException.usage(
                     "One " + field.optionName() + " is empty, and others are not.",
-                    "An empty value clears the list and cannot be combined"
-                            + " with others. Is a variable in your script unset?");
+                    "An empty value clears the list and cannot be combined with others. Is a variable in your script unset?");
         }
         return String.join("\n", values);
     }

@@ -16,8 +16,7 @@ import java.util.stream.Stream;
 /** Checks that no two clients' agents listen at the same address. A retired client's address may be reused. */
 final class AgentAddressCheck {
     static final String CONFLICT_HINT =
-            "Give each agent an address of its own, or retire the other client; see: holdfast"
-                    + " client list";
+            "Give each agent an address of its own, or retire the other client; see: holdfast client list";
 
     private final Map<String, List<Resource>> clientsByAddress = new HashMap<>();
 

@@ -90,8 +90,7 @@ public record NodeMetrics(
                 .forEach((client, seconds) ->
                         samples.gauge(
                                 "holdfast_last_success_age_seconds",
-                                "Seconds since the newest good backup of a client"
-                                        + " began; if it has none, since it was added.",
+                                "Seconds since the newest good backup of a client began; if it has none, since it was added.",
                                 Map.of("client", client),
                                 seconds));
         shipping.status().ifPresent(s -> addShippingMetrics(samples, s));
@@ -347,8 +346,7 @@ public record NodeMetrics(
                             open ? "RUNNING" : run.outcome());
             samples.gauge(
                     "holdfast_gc_last_run_seconds",
-                    "When the newest run of garbage collection ended, or"
-                            + " began while it continues, in seconds since 1970.",
+                    "When the newest run of garbage collection ended, or began while it continues, in seconds since 1970.",
                     labels,
                     (open ? run.beganMicros() : run.endedMicros()) / 1e6);
         }

@@ -35,8 +35,7 @@ public final class ClientKeysFile {
                     "file "
                             + file
                             + " is missing: without the client's keys this agent can neither back"
-                            + " up nor restore. Copy it from the client's other agent, or add the"
-                            + " client again",
+                            + " up nor restore. Copy it from the client's other agent, or add the client again",
                     e);
         }
         try {

@@ -77,8 +77,7 @@ final class NodeConfigReader {
                 top.value(
                         "node",
                         true,
-                        "the name of this node in the MBR: lower-case letters, digits and '-', at"
-                                + " most 31",
+                        "the name of this node in the MBR: lower-case letters, digits and '-', at most 31",
                         t ->
                                 NODE_NAME_PATTERN.matcher(t).matches()
                                         ? Optional.of(t)

@@ -81,8 +81,7 @@ public final class UnlockedMbr implements AutoCloseable {
                         + " has no keys: it is a witness', or of version 0.1, or of format 1."
                         + " Nothing was changed. "
                         + MbrRecoveryKeys.MISSING_KEYS_ADVICE
-                        + " A cluster of format 1 has no such keys, and this version of Holdfast"
-                        + " can only import it. "
+                        + " A cluster of format 1 has no such keys, and this version of Holdfast can only import it. "
                         + LegacyFormatMessage.MIGRATION_ADVICE);
     }
 

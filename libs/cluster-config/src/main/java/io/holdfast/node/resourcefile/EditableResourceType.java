@@ -71,8 +71,7 @@ public enum EditableResourceType {
             ResourceField.optional(
                     "rpo",
                     "TIME",
-                    "Recovery point objective, as in 3h: clients are backed up as"
-                            + " often as needed to meet it, in addition to their schedule."),
+                    "Recovery point objective, as in 3h: clients are backed up as often as needed to meet it, in addition to their schedule."),
             ResourceField.optional(
                     "rto",
                     "TIME",
@@ -217,8 +216,7 @@ public enum EditableResourceType {
             ResourceField.optional(
                     "runBefore",
                     "PROGRAM",
-                    "Run this program in the folder data/hooks of its agent"
-                            + " before each backup; if it fails, no backup is made."),
+                    "Run this program in the folder data/hooks of its agent before each backup; if it fails, no backup is made."),
             ResourceField.optional(
                     "runAfter", "PROGRAM", "The same after each backup, whatever its result."),
             ResourceField.optional(

@@ -215,8 +215,7 @@ public final class PieceWriter {
     public void requireNothingBeside() throws JobFailed {
         if (!extraContents.isEmpty()) {
             throw new JobFailed(
-                    "The top folder of this backup has too many names to take the client's named"
-                            + " sources, too; nothing was backed up");
+                    "The top folder of this backup has too many names to take the client's named sources, too; nothing was backed up");
         }
     }
 

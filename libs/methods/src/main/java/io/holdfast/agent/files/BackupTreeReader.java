@@ -155,8 +155,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                 monitor.lacks(
                         lost,
                         "this source is not there, or behind a symlink; nothing of it is in"
-                                + " this backup. Mount what should be there, or correct the"
-                                + " client's sources");
+                                + " this backup. Mount what should be there, or correct the client's sources");
             }
             ManifestEntry entry = rootEntry;
             if (entry == null) {
@@ -207,8 +206,7 @@ final class BackupTreeReader implements PieceWriter.Source {
         if (fileCount.sum() == 0 && excludedCount.sum() > 0) {
             monitor.warning(
                     ROOT_PATH,
-                    "this backup contains no files: everything is excluded"
-                            + " by the client's settings. Correct its excludes");
+                    "this backup contains no files: everything is excluded by the client's settings. Correct its excludes");
         } else if (excludedCount.sum() > 0) {
             monitor.info(
                     ROOT_PATH,
@@ -455,8 +453,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             if (PartialFileCleanup.isTemporaryName(name)) {
                 monitor.lacks(
                         relative,
-                        "skipped: a restore into this folder was interrupted, or"
-                                + " is still running, and nearby files may be incomplete");
+                        "skipped: a restore into this folder was interrupted, or is still running, and nearby files may be incomplete");
                 if (halfRestoredFolders.size() < MAX_HALF_RESTORED) {
                     halfRestoredFolders.add(mounts.absolute(path));
                 }

@@ -148,7 +148,7 @@ final class FileContentReader {
                         if (!unchanged) {
                             monitor.lacks(
                                     relative,
-                                    "changed while it was read, twice; kept as it was" + " read");
+                                    "changed while it was read, twice; kept as it was read");
                         }
                         boolean settled =
                                 unchanged

@@ -48,8 +48,7 @@ final class HardLinkRestorer {
                 monitor.warning(
                         treePath.bytes(),
                         "more hard links than this agent has memory for: from here on each name"
-                                + " becomes a file of its own. Restore folder by folder, or give"
-                                + " the agent more memory (-Xmx)");
+                                + " becomes a file of its own. Restore folder by folder, or give the agent more memory (-Xmx)");
             }
         }
         return false;

@@ -202,8 +202,7 @@ public final class RestoreJob {
                     case Posix.ENOTDIR, Posix.ELOOP ->
                             " cannot be created: something on its path is not a folder; nothing was restored";
                     case Posix.EACCES ->
-                            " may not be written by this agent; nothing was"
-                                    + " restored. Run the agent as a user with write access";
+                            " may not be written by this agent; nothing was restored. Run the agent as a user with write access";
                     default -> " cannot be used: " + e.getMessage() + "; nothing was restored";
                 };
         return JobFailed.refusal("Target " + PathBytes.text(spec.target()) + why);

@@ -587,8 +587,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                         throw RpcErrors.refused(
                                 "Device %s of identifier %s is not a device of this storage, which owns %s"
                                         .formatted(ip, identifier, owned),
-                                "Send the job to the storage that owns the device, or"
-                                        + " correct the device's resource");
+                                "Send the job to the storage that owns the device, or correct the device's resource");
                     }
                 });
     }

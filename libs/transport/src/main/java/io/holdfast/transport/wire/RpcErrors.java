@@ -276,8 +276,7 @@ public final class RpcErrors {
                         ErrorDetail.Code.UNAUTHORIZED,
                         "The server refused the certificate of this process (%s)"
                                 .formatted(ErrorText.of(alert)),
-                        "Check that it was issued by the same cluster and has not expired;"
-                                + " the server's log says who and why",
+                        "Check that it was issued by the same cluster and has not expired; the server's log says who and why",
                         null,
                         cause)
                 : null;

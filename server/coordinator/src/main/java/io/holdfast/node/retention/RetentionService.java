@@ -604,8 +604,7 @@ public final class RetentionService {
         }
         throw ApiException.notFound(
                 "No catalog knows a backup " + piece,
-                "See the backups with: holdfast backups. Where a"
-                        + " catalog has lost rows: holdfast catalog rebuild --help");
+                "See the backups with: holdfast backups. Where a catalog has lost rows: holdfast catalog rebuild --help");
     }
 
     static String operatorOrDefault(@org.jspecify.annotations.Nullable String operator) {

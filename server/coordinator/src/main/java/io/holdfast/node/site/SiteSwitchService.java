@@ -395,8 +395,7 @@ public final class SiteSwitchService {
                         ? ""
                         : ", with a new job for each that was checkpointed (%s)"
                                 .formatted(command.checkpointedJobs.size()))
-                + ". Repair the WAN link, or wait for replication to finish,"
-                + " then run switchover again; --barrier waits longer."
+                + ". Repair the WAN link, or wait for replication to finish, then run switchover again; --barrier waits longer."
                 + SwitchoverDrain.describeBacklog(stateStore.state());
     }
 

@@ -598,8 +598,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                     : List.of();
         } catch (IOException e) {
             LOG.warn(
-                    "The log of lineage {} is unreadable; its report names resources without their"
-                            + " entries",
+                    "The log of lineage {} is unreadable; its report names resources without their entries",
                     lineage,
                     e);
             return List.of();

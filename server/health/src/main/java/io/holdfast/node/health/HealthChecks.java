@@ -411,8 +411,7 @@ public final class HealthChecks {
                         + site
                         + " accepts no writes yet: it waits to hear from "
                         + String.join(" or ", f.others())
-                        + " that the other site has not taken over. Start one"
-                        + " of them; only when that site is lost, continue alone",
+                        + " that the other site has not taken over. Start one of them; only when that site is lost, continue alone",
                 "holdfast failover --site " + site);
     }
 
@@ -429,8 +428,7 @@ public final class HealthChecks {
                                 + site
                                 + ", which is active, has not answered since "
                                 + formatTime(f.sinceMicros())
-                                + ": its state is unknown, and backups may have"
-                                + " stopped. Start it again; if it is lost, take over"
+                                + ": its state is unknown, and backups may have stopped. Start it again; if it is lost, take over"
                                 + (f.automatic()
                                         ? " (this happens automatically once the witness confirms the loss)"
                                         : ""),

@@ -193,8 +193,7 @@ public final class MasterBackupRecordFile implements AutoCloseable {
             keysChanged = false;
         } catch (IOException e) {
             LOG.error(
-                    "The MBR file {} was not rewritten and is older than"
-                            + " the cluster state; it is tried again every {} s: {}",
+                    "The MBR file {} was not rewritten and is older than the cluster state; it is tried again every {} s: {}",
                     file,
                     retryDelay.toSeconds(),
                     e.toString());

@@ -352,8 +352,7 @@ public final class NodeRpcClients implements AutoCloseable {
         }
         throw ApiException.notFound(
                 "No catalog knows a backup " + piece,
-                "See the backups with: holdfast backups. Where a"
-                        + " catalog has lost rows: holdfast catalog rebuild --help");
+                "See the backups with: holdfast backups. Where a catalog has lost rows: holdfast catalog rebuild --help");
     }
 
     /** Maps local endpoints to their distinct addresses at a site, skipping unmapped ones. */
