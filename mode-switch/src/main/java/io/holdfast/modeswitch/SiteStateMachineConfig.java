@@ -35,9 +35,7 @@ public record SiteStateMachineConfig(
         long revision,
         Optional<Site> leaving) {
     public static final long DEFAULT_DEGRADE_MILLIS = 10_000;
-
     public static final long DEFAULT_STABLE_MILLIS = 30_000;
-
     public static final long DEFAULT_ATTEMPT_MILLIS = 60_000;
 
     /** Copies the sets and checks the sizes. */

@@ -59,9 +59,7 @@ public record PolicyResource(
     private static final String MAX_SHRINK_KEY = "maxShrink";
 
     public static final String RETENTION = "retention";
-
     public static final String RETENTION_DR = "retentionDr";
-
     public static final String DR_MAY_EXPIRE_FIRST = "drMayExpireFirst";
 
     /** The key of the lock duration, both in a policy and in the optional fields of its backups. */
@@ -79,7 +77,6 @@ public record PolicyResource(
     private static final String NO_QUOTA_TEXT = "none";
 
     public static final String RPO = "rpo";
-
     public static final String RTO = "rto";
 
     /** More frequent backups would overload a client. */

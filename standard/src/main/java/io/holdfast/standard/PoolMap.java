@@ -17,7 +17,6 @@ import java.util.stream.IntStream;
  */
 public record PoolMap(long version, List<Member> members, List<Integer> owners) {
     public static final int PARTITIONS = 1024;
-
     public static final int MAX_MEMBERS = 16;
 
     /** Rendezvous hashing: each partition goes to the node with the highest score, so data moves only to a new node. */

@@ -31,7 +31,6 @@ final class ChildProcess implements AutoCloseable {
                             + "|-D(java\\.library\\.path|java\\.io\\.tmpdir|holdfast\\.|logback\\.|org\\.slf4j\\.).*");
 
     private static final int OUT_OF_MEMORY_EXIT_CODE = 3;
-
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(2);
 
     private final long startNanos = System.nanoTime();

@@ -42,9 +42,7 @@ public final class BackupClient {
     private final NodeMonitor monitor;
     private final Path workFolder;
     private final Set<String> liveBackups = ConcurrentHashMap.newKeySet();
-
     private final Map<String, String> machineByPiece = new ConcurrentHashMap<>();
-
     private final Set<String> protectedBackups = ConcurrentHashMap.newKeySet();
 
     BackupClient(ClusterUnderTest cluster, History history, NodeMonitor monitor, Path workFolder) {

@@ -34,7 +34,6 @@ import java.util.stream.Stream;
  */
 final class IssuerRotation {
     private static final String FIRST_CA_NAME = "members";
-
     private static final int MAX_SUBJECTS_PER_REVOCATION = 100;
 
     private final ClusterClient cluster;

@@ -21,7 +21,6 @@ import java.util.function.Supplier;
  */
 final class ClientRenames {
     private final ClusterState state;
-
     private final Supplier<Map<String, Resource>> clientsByFormerName;
 
     ClientRenames(ClusterState state) {

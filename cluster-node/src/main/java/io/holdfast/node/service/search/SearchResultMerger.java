@@ -34,7 +34,6 @@ final class SearchResultMerger {
     static final int MAX_BYTES_PER_AGENT = 256 << 10;
 
     private static final int MAX_PATH_BYTES = 16 << 10;
-
     private static final int MAX_TOTAL_PATH_CHARS = 2 << 20;
 
     /** The end of the year 9999. */

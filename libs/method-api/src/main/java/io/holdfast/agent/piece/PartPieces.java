@@ -45,7 +45,6 @@ public final class PartPieces {
     private final JobMonitor monitor;
     private final Notes notes;
     private final Set<ChunkId> unsent;
-
     private final Set<Unfinished> unfinishedFolders = ConcurrentHashMap.newKeySet();
 
     /** The entries of finished folders whose manifest node is not sent yet, by node id. */

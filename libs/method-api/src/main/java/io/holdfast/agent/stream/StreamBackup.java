@@ -50,7 +50,6 @@ public final class StreamBackup {
     private static final long FAILED_SIZE = -1;
 
     private final Method.Backup backup;
-
     private final Map<String, StreamMethod.Dumper> dumpersBySource;
 
     /** Each source's {@link DumpWriter#ownBytes}, or {@link #FAILED_SIZE}. */

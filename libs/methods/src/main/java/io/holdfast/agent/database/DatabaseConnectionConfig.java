@@ -44,7 +44,6 @@ final class DatabaseConnectionConfig {
 
     private final Path file;
     private final Map<String, String> settings = new HashMap<>();
-
     private final List<String> wrapperCommand;
 
     private DatabaseConnectionConfig(Path file, List<String> wrapperCommand) {

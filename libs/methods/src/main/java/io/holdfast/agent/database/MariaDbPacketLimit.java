@@ -19,7 +19,6 @@ final class MariaDbPacketLimit {
     static final String RAISE_LIMIT_SQL = SET_LIMIT_SQL + MAX_PACKET_BYTES;
 
     private static final String LONGEST_LINE_KEY = "longest-line";
-
     private static final int PROTOCOL_OVERHEAD_BYTES = 1024;
 
     private MariaDbPacketLimit() {}

@@ -91,7 +91,6 @@ final class BackupTreeReader implements PieceWriter.Source {
 
     private final LongAdder sourceBytes = new LongAdder();
     private final LongAdder fileCount = new LongAdder();
-
     private final SourceFileCounts counts;
     private final Set<String> halfRestoredFolders = new ConcurrentSkipListSet<>();
 

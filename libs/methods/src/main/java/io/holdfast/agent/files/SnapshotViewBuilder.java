@@ -39,9 +39,7 @@ final class SnapshotViewBuilder {
     private final List<byte[]> sourcePaths;
     private final SnapshotView view;
     private final NavigableSet<byte[]> pendingPaths = new TreeSet<>(Arrays::compareUnsigned);
-
     private final Map<Long, byte[]> sourceByDevice = new HashMap<>();
-
     private final Map<Long, Integer> snapshotFdByDevice = new HashMap<>();
 
     private int examinedCount;

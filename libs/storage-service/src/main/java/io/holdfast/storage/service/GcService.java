@@ -87,9 +87,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
     private static final Duration RESULT_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
     private static final int MAX_REASONS = 20;
-
     private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(400);
-
     private static final int MAX_RECENT_RUNS = 64;
 
     private final CollectableStore store;

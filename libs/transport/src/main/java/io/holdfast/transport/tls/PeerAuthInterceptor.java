@@ -54,9 +54,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     private final TlsMaterial tls;
     private final Map<String, Set<String>> rolesByService;
     private final SecurityAlarmSink alarms;
-
     private final Map<PeerIdentity, Integer> callCountsByAgent = new ConcurrentHashMap<>();
-
     private final Set<Watched<?, ?>> openAgentCalls = ConcurrentHashMap.newKeySet();
     private volatile long checkedRevocationVersion;
 

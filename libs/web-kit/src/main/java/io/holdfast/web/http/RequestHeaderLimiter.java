@@ -18,7 +18,6 @@ public final class RequestHeaderLimiter extends ChannelInboundHandlerAdapter {
     private static final int MAX_HEAD_PARTS = 400;
 
     private int partCount;
-
     private long remainingBodyBytes;
 
     private RequestHeaderLimiter() {}

@@ -49,9 +49,7 @@ final class PendingAlerts {
     private final HealthSnapshot snapshot;
     private final Duration leaderStableFor;
     private final Map<String, AlertLine> problemsByKey = new HashMap<>();
-
     private final Map<String, StateQueries.Client> clientsBySubject = new HashMap<>();
-
     private final Set<UUID> clientsWithOpenJobs;
 
     /** @param leaderStableFor how long {@link HealthSnapshot#leader} has been unchanged */

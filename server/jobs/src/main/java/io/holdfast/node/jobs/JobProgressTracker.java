@@ -62,7 +62,6 @@ public final class JobProgressTracker {
                     "Lines were removed here: the logs of all jobs took too much of this node's disk");
 
     private static final int LINE_OVERHEAD_BYTES = 150;
-
     private static final Logger LOG = LoggerFactory.getLogger(JobProgressTracker.class);
 
     private final Path folder;

@@ -57,7 +57,6 @@ public final class StateQueries {
 
     private final ClusterState state;
     private final EndpointSiteMap placement;
-
     private final Map<String, GroupResource> groupsByName = new ConcurrentHashMap<>();
 
     private final Map<String, Optional<ScheduleResource>> schedulesByName =
