@@ -87,8 +87,8 @@ import java.util.function.Supplier;
  * <p>A job runs on its own threads and outlives the call that ordered it. Its outcome is made durable before it is reported,
  * and is kept until acknowledged. Repeating a job order attaches to the job or returns its outcome, even after a restart.
  *
- * <p>At most {@value #MAX_RUNNING_JOBS} jobs run at once, plus as many restores of other clients' pieces, which might never end.
- * Further jobs queue, except for WAL shipping. Beyond {@value #MAX_OPEN_JOBS} open jobs, orders fail with UNAVAILABLE.
+ * <p>At most {@value AgentJobRunner#MAX_RUNNING_JOBS} jobs run at once, plus as many restores of other clients' pieces, which might never end.
+ * Further jobs queue, except for WAL shipping. Beyond {@value AgentJobRunner#MAX_OPEN_JOBS} open jobs, orders fail with UNAVAILABLE.
  *
  * <p>Orders are accepted only from peers of role {@code node} in the current epoch. A job passes its order's epoch to the
  * storage, which rejects it once it is stale.
