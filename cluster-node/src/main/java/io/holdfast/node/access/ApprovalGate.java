@@ -262,20 +262,18 @@ public final class ApprovalGate implements ApprovalApi {
                     }
                     boolean known =
                             quorum().approvers().stream().anyMatch(requester::mayBeSamePerson);
+                    String selfApprovalNote =
+                            caller().rights().isAdministrator()
+                                    ? " Unless it is rejected within %s days, the requester can approve it alone."
+                                            .formatted(ApprovalQuorum.SELF_APPROVAL_DELAY.toDays())
+                                    : "";
                     return submit(
                             ApprovalRequest.JOIN_CALL,
                             "",
                             ApprovalReason.withoutDetails(
                                     "become an approver" + (known ? ", with a new key" : ""),
-                                    "Confirm this request's id with "
-                                            + requester.name()
-                                            + " in person: anyone with two approver accounts can approve alone."
-                                            + (caller().rights().isAdministrator()
-                                                    ? " Unless it is rejected within "
-                                                            + ApprovalQuorum.SELF_APPROVAL_DELAY
-                                                                    .toDays()
-                                                            + " days, the requester can approve it alone."
-                                                    : ""),
+                                    "Confirm this request's id with %s in person: anyone with two approver accounts can approve alone.%s"
+                                            .formatted(requester.name(), selfApprovalNote),
                                     request.reason()));
                 });
     }
@@ -361,19 +359,19 @@ public final class ApprovalGate implements ApprovalApi {
         // pending, and the cluster state applies a retry only once.
         quorum.approverListChange(signed)
                 .ifPresentOrElse(change -> store.write(List.of(change)), () -> execute(signed));
+        String signerNames =
+                signed.signers().stream().map(Approver::name).collect(Collectors.joining(", "));
         audit.note(
                 new Deed(
                         request.requester().name(),
                         "carry out request",
                         request.id().toString(),
                         Deed.Result.DONE,
-                        request.danger().action()
-                                + "; signed by "
-                                + signed.signers().stream()
-                                        .map(Approver::name)
-                                        .collect(Collectors.joining(", "))
-                                + ". "
-                                + String.join("; ", request.danger().details())));
+                        "%s; signed by %s. %s"
+                                .formatted(
+                                        request.danger().action(),
+                                        signerNames,
+                                        String.join("; ", request.danger().details()))));
         ApprovalRequest done = signed.ended(State.DONE, describeOutcome("Approved", verdict));
         try {
             return save(done, List.of(done.toCommand()));

@@ -119,14 +119,12 @@ record ApprovalReason(String action, List<String> harm, List<String> details, St
     private static ApprovalReason forExpiry(Requests.Expire request, List<PieceView> pieces) {
         List<String> what = new ArrayList<>();
         if (!pieces.isEmpty()) {
+            List<String> clients = pieces.stream().map(PieceView::clientName).distinct().toList();
+            String noun = pieces.size() == 1 ? "backup" : "backups";
             what.add(
-                    pieces.size()
-                            + (pieces.size() == 1 ? " backup of " : " backups of ")
-                            + DestructiveChanges.abbreviate(
-                                    pieces.stream()
-                                            .map(PieceView::clientName)
-                                            .distinct()
-                                            .toList()));
+                    "%s %s of %s"
+                            .formatted(
+                                    pieces.size(), noun, DestructiveChanges.abbreviate(clients)));
         }
         if (request.unlistedOf() != null) {
             what.add(
@@ -138,15 +136,14 @@ record ApprovalReason(String action, List<String> harm, List<String> details, St
                 List.of("Deleted at both sites, once the time to undelete is over."),
                 pieces.stream()
                         .map(p ->
-                                p.piece()
-                                        + ": "
-                                        + p.dataPiece()
-                                        + " of "
-                                        + p.clientName()
-                                        + ", "
-                                        + Instant.ofEpochSecond(p.backupTime().micros() / 1_000_000)
-                                        + ", "
-                                        + Sizes.of(p.sizeBytes()))
+                                "%s: %s of %s, %s, %s"
+                                        .formatted(
+                                                p.piece(),
+                                                p.dataPiece(),
+                                                p.clientName(),
+                                                Instant.ofEpochSecond(
+                                                        p.backupTime().micros() / 1_000_000),
+                                                Sizes.of(p.sizeBytes())))
                         .toList(),
                 sanitize(request.reason()));
     }

@@ -141,13 +141,13 @@ final class AuditDescriptions {
             case AccountView account ->
                     event.ended(
                             Deed.Result.DONE,
-                            "rights: "
-                                    + account.rights()
-                                    + "; opened by: "
-                                    + account.way()
-                                            .name()
-                                            .toLowerCase(Locale.ROOT)
-                                            .replace('_', ' '));
+                            "rights: %s; opened by: %s"
+                                    .formatted(
+                                            account.rights(),
+                                            account.way()
+                                                    .name()
+                                                    .toLowerCase(Locale.ROOT)
+                                                    .replace('_', ' ')));
             case GroupRestoreApi.GroupRestore job ->
                     new Deed(
                                     event.who(),
@@ -197,13 +197,12 @@ final class AuditDescriptions {
                         "; ",
                         judgement.satisfied() ? "satisfied" : "not satisfied",
                         "job " + test.job() + " of " + test.began() + ": " + test.result(),
-                        test.files()
-                                + " files, "
-                                + test.bytes()
-                                + " bytes, "
-                                + test.millis()
-                                + " ms, "
-                                + Counts.of(test.warnings(), "warning"),
+                        "%s files, %s bytes, %s ms, %s"
+                                .formatted(
+                                        test.files(),
+                                        test.bytes(),
+                                        test.millis(),
+                                        Counts.of(test.warnings(), "warning")),
                         (test.whole() ? "backup " : "incomplete backup ")
                                 + test.piece()
                                 + " of "
@@ -334,13 +333,14 @@ final class AuditDescriptions {
         old.filter(o -> !o.name().equals(now.name()))
                 .ifPresent(o -> detail.add("was called " + o.name()));
         for (String key : changedKeys(was, is)) {
+            String oldValuePrefix =
+                    old.isEmpty() ? "" : formatValue(was.getOrDefault(key, "(none)")) + " -> ";
             detail.add(
-                    key
-                            + ": "
-                            + (old.isEmpty()
-                                    ? ""
-                                    : formatValue(was.getOrDefault(key, "(none)")) + " -> ")
-                            + formatValue(is.getOrDefault(key, "(none)")));
+                    "%s: %s%s"
+                            .formatted(
+                                    key,
+                                    oldValuePrefix,
+                                    formatValue(is.getOrDefault(key, "(none)"))));
         }
         Set<String> hidden =
                 changedKeys(

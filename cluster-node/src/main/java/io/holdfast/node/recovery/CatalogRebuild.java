@@ -106,13 +106,12 @@ final class CatalogRebuild {
         store.damageMessages().forEach(report::addProblem);
         Optional<PoolResource> pool = poolOfStore();
         pooled = pool.isPresent();
-        pool.ifPresent(of ->
-                report.addProblem(
-                        "This store is one of a pool of "
-                                + String.join(
-                                        ", ",
-                                        of.members().stream().map(PoolMap.Member::node).toList())
-                                + ". It has the list of all backups, and a share of their chunks: they were not verified. Once all members run: holdfast verify"));
+        pool.ifPresent(of -> {
+            List<String> members = of.members().stream().map(PoolMap.Member::node).toList();
+            report.addProblem(
+                    "This store is one of a pool of %s. It has the list of all backups, and a share of their chunks: they were not verified. Once all members run: holdfast verify"
+                            .formatted(String.join(", ", members)));
+        });
         CatalogRowBuilder rows = new CatalogRowBuilder(state);
         List<ChunkId> ids = new ArrayList<>();
         for (ChunkId id : store.pieces()) {
@@ -151,6 +150,10 @@ final class CatalogRebuild {
         }
         rows.duplicatesWarning()
                 .ifPresent(message -> report.addResult(message, Map.of("twins", message)));
+        String skippedNote =
+                skippedBackups == 0
+                        ? ""
+                        : " Skipped: " + skippedBackups + " of jobs that failed or have not ended.";
         report.addResult(
                 String.format(
                                 Locale.ROOT,
@@ -158,11 +161,7 @@ final class CatalogRebuild {
                                 backupCount,
                                 fileCount,
                                 addedRows)
-                        + (skippedBackups == 0
-                                ? ""
-                                : " Skipped: "
-                                        + skippedBackups
-                                        + " of jobs that failed or have not ended."),
+                        + skippedNote,
                 Map.of(
                         "pieces",
                         backupCount,

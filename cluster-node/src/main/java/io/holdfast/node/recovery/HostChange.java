@@ -82,15 +82,13 @@ record HostChange(String node, String host, RecoveryReport findings) {
             return;
         }
         findings.addNextStep("once it runs, put a new copy of its mbr.json into the safe");
+        String otherSiteNote =
+                queries.mbr().has(Site.DR)
+                        ? "operators' contexts learn the address from the other site; without it, "
+                        : "";
         findings.addNextStep(
-                (queries.mbr().has(Site.DR)
-                                ? "operators' contexts learn the address from the other site; without it, "
-                                : "")
-                        + "in each other operator's context.json, set node "
-                        + node
-                        + "'s \"rest\": \""
-                        + now.rest()
-                        + "\"");
+                "%sin each other operator's context.json, set node %s's \"rest\": \"%s\""
+                        .formatted(otherSiteNote, node, now.rest()));
         findings.addNextStep(
                 "change the address in portal.yml, monitoring and single sign-on, if you use them");
         String formerHost = now.formerHosts().getLast();

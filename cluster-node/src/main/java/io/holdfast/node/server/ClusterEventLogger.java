@@ -79,12 +79,12 @@ public final class ClusterEventLogger implements RaftHostEventListener {
 
     private static Optional<String> describeJob(
             StateQueries queries, Optional<JobRecord> before, JobRecord job) {
-        String what =
-                (job.isLogShipping() ? "WAL job" : capitalize(job.kind()))
-                        + " of "
-                        + queries.client(job.client())
-                                .map(c -> LogSanitizer.of(c.name()))
-                                .orElse("client " + job.client());
+        String jobTitle = job.isLogShipping() ? "WAL job" : capitalize(job.kind());
+        String clientName =
+                queries.client(job.client())
+                        .map(c -> LogSanitizer.of(c.name()))
+                        .orElse("client " + job.client());
+        String what = jobTitle + " of " + clientName;
         if (before.map(JobRecord::state).orElse(null) != job.state()) {
             return Optional.of(
                     job.state() == JobState.OPEN
@@ -98,16 +98,12 @@ public final class ClusterEventLogger implements RaftHostEventListener {
 
     private static String outcome(JobRecord job) {
         String message = LogSanitizer.of(job.message(), MAX_MESSAGE_CHARS);
-        return (job.state().isComplete()
-                        ? ", "
-                                + job.totals().files()
-                                + " files, "
-                                + Sizes.of(
-                                        job.row().isPresent()
-                                                ? job.totals().sourceBytes()
-                                                : job.totals().bytesRead())
-                        : "")
-                + (message.isEmpty() ? "" : " (" + message + ")");
+        String messageSuffix = message.isEmpty() ? "" : " (" + message + ")";
+        if (!job.state().isComplete()) {
+            return messageSuffix;
+        }
+        long bytes = job.row().isPresent() ? job.totals().sourceBytes() : job.totals().bytesRead();
+        return ", %s files, %s%s".formatted(job.totals().files(), Sizes.of(bytes), messageSuffix);
     }
 
     private static String describeAudit(StateQueries queries, AuditRecord record) {

@@ -367,11 +367,11 @@ final class DrillCommand implements Callable<Integer> {
             List<String> tail = processes.logTail(name, processes.isAlive(name) ? 8 : 25);
             if (!tail.isEmpty()) {
                 console.println(
-                        "-- "
-                                + name
-                                + processes.exitDescription(name)
-                                + ", last lines of "
-                                + processes.get(name).log());
+                        "-- %s%s, last lines of %s"
+                                .formatted(
+                                        name,
+                                        processes.exitDescription(name),
+                                        processes.get(name).log()));
                 tail.forEach(line -> console.println("   " + line));
             }
         }

@@ -80,29 +80,28 @@ final class DrillJobRunner {
                         job.protectedSeconds());
         report.addBackup(backup);
         jobIdByPiece.put(backup.piece(), job.id());
+        String dedupNote =
+                p.bytesStored() == 0
+                        ? ", all of it known"
+                        : String.format(Locale.ROOT, ", dedup %.1f:1", backup.dedupRatio());
         progress.printDetail(
-                Counts.of(p.files(), "file")
-                        + ", "
-                        + UnitFormat.bytes(p.sourceBytes())
-                        + "; read "
-                        + UnitFormat.bytes(p.bytesRead())
-                        + ", new "
-                        + UnitFormat.bytes(p.bytesNew())
-                        + ", stored "
-                        + UnitFormat.bytes(p.bytesStored())
-                        + (p.bytesStored() == 0
-                                ? ", all of it known"
-                                : String.format(Locale.ROOT, ", dedup %.1f:1", backup.dedupRatio()))
-                        + ", "
-                        + UnitFormat.rate(p.sourceBytes(), p.seconds()));
+                "%s, %s; read %s, new %s, stored %s%s, %s"
+                        .formatted(
+                                Counts.of(p.files(), "file"),
+                                UnitFormat.bytes(p.sourceBytes()),
+                                UnitFormat.bytes(p.bytesRead()),
+                                UnitFormat.bytes(p.bytesNew()),
+                                UnitFormat.bytes(p.bytesStored()),
+                                dedupNote,
+                                UnitFormat.rate(p.sourceBytes(), p.seconds())));
         if (job.warnings() > 0) {
-            progress.printDetail(
-                    Counts.of(job.warnings(), "warning")
-                            + job.log().stream()
-                                    .filter(l -> l.level().equals("WARNING"))
-                                    .findFirst()
-                                    .map(l -> ", first: " + l.path() + ": " + l.message())
-                                    .orElse(""));
+            String firstWarning =
+                    job.log().stream()
+                            .filter(l -> l.level().equals("WARNING"))
+                            .findFirst()
+                            .map(l -> ", first: " + l.path() + ": " + l.message())
+                            .orElse("");
+            progress.printDetail(Counts.of(job.warnings(), "warning") + firstWarning);
         }
         return job;
     }
@@ -155,15 +154,16 @@ final class DrillJobRunner {
             throw new DrillFailed(
                     job.kind() + " " + id + " ended as " + job.state() + ": " + job.message());
         }
+        String warningsNote =
+                job.warnings() == 0 ? "" : ", " + Counts.of(job.warnings(), "warning");
         progress.printDetail(
-                job.kind()
-                        + ": "
-                        + Counts.of(job.progress().files(), "file")
-                        + ", "
-                        + UnitFormat.bytes(job.progress().bytesRead())
-                        + " in "
-                        + UnitFormat.seconds(job.progress().seconds())
-                        + (job.warnings() == 0 ? "" : ", " + Counts.of(job.warnings(), "warning")));
+                "%s: %s, %s in %s%s"
+                        .formatted(
+                                job.kind(),
+                                Counts.of(job.progress().files(), "file"),
+                                UnitFormat.bytes(job.progress().bytesRead()),
+                                UnitFormat.seconds(job.progress().seconds()),
+                                warningsNote));
         return job;
     }
 
@@ -173,14 +173,16 @@ final class DrillJobRunner {
         progress.beginPhase("compare: " + label);
         TreeComparer.Report found = comparer.compare(expected, TreeDigest.of(actual));
         report.addComparison(label, found);
+        String verdict =
+                found.isIdentical()
+                        ? "the same in every byte and attribute"
+                        : Counts.of(found.differences().size(), "MISMATCH");
         progress.printDetail(
-                Counts.of(found.paths(), "path")
-                        + ", "
-                        + UnitFormat.bytes(found.bytes())
-                        + ": "
-                        + (found.isIdentical()
-                                ? "the same in every byte and attribute"
-                                : Counts.of(found.differences().size(), "MISMATCH")));
+                "%s, %s: %s"
+                        .formatted(
+                                Counts.of(found.paths(), "path"),
+                                UnitFormat.bytes(found.bytes()),
+                                verdict));
         found.differences().stream().limit(5).forEach(d -> progress.printDetail("  " + d));
         found.notCompared().forEach(n -> progress.printDetail("  not compared: " + n));
         progress.endPhase();

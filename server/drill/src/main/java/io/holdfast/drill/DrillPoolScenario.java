@@ -114,11 +114,11 @@ final class DrillPoolScenario {
         progress.printDetail(
                 pools.getFirst().members().stream()
                         .map(m ->
-                                m.node()
-                                        + " has "
-                                        + m.partitions()
-                                        + " partitions and "
-                                        + UnitFormat.bytes(m.bytes()))
+                                "%s has %s partitions and %s"
+                                        .formatted(
+                                                m.node(),
+                                                m.partitions(),
+                                                UnitFormat.bytes(m.bytes())))
                         .collect(Collectors.joining(", ")));
     }
 

@@ -49,13 +49,12 @@ final class Poller {
                     return status;
                 }
                 last =
-                        status.node()
-                                + " is "
-                                + status.role()
-                                + ", epoch "
-                                + status.epoch()
-                                + ", replication "
-                                + status.replication();
+                        "%s is %s, epoch %s, replication %s"
+                                .formatted(
+                                        status.node(),
+                                        status.role(),
+                                        status.epoch(),
+                                        status.replication());
             } catch (CommandFailed notYet) {
                 last = notYet.getMessage();
             }

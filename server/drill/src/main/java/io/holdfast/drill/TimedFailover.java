@@ -155,36 +155,35 @@ final class TimedFailover {
         double sinceCommand = Poller.secondsSince(commandNanos);
         report.recordRto(milestone, sinceKill, sinceCommand);
         report.addEvent(sinceKill, event);
+        String sinceWhat =
+                topology.hasAutomaticFailover()
+                        ? " after the kill"
+                        : " after the command, %s after the kill"
+                                .formatted(UnitFormat.seconds(sinceKill));
         progress.printDetail(
-                event
-                        + ": "
-                        + UnitFormat.seconds(sinceCommand)
-                        + (topology.hasAutomaticFailover()
-                                ? " after the kill"
-                                : " after the command, %s after the kill"
-                                        .formatted(UnitFormat.seconds(sinceKill))));
+                "%s: %s%s".formatted(event, UnitFormat.seconds(sinceCommand), sinceWhat));
     }
 
     /** Prints the loss ledger, and adds it to the report. */
     static void showLedger(
             LossLedgerView ledger, DrillProgressPrinter progress, DrillReport report) {
         report.setLossLedger(ledger);
-        progress.printDetail(
-                "loss ledger: "
-                        + (ledger.complete() || ledger.unknownSince() == null
-                                ? "complete"
-                                : "unknown since the last contact at "
-                                        + ledger.unknownSince().iso()));
+        String completeness =
+                ledger.complete() || ledger.unknownSince() == null
+                        ? "complete"
+                        : "unknown since the last contact at " + ledger.unknownSince().iso();
+        progress.printDetail("loss ledger: " + completeness);
         for (LossLedgerView.Entry entry : ledger.entries()) {
+            String resolutionSuffix = entry.resolution() == null ? "" : ", " + entry.resolution();
+            String noteSuffix = entry.note().isBlank() ? "" : " (" + entry.note() + ")";
             progress.printDetail(
-                    "  "
-                            + entry.clientName()
-                            + " job "
-                            + entry.job()
-                            + ": "
-                            + entry.state()
-                            + (entry.resolution() == null ? "" : ", " + entry.resolution())
-                            + (entry.note().isBlank() ? "" : " (" + entry.note() + ")"));
+                    "  %s job %s: %s%s%s"
+                            .formatted(
+                                    entry.clientName(),
+                                    entry.job(),
+                                    entry.state(),
+                                    resolutionSuffix,
+                                    noteSuffix));
         }
     }
 }

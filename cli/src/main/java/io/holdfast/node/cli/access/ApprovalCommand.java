@@ -41,19 +41,13 @@ public final class ApprovalCommand {
     private static String describe(Request request) {
         StringBuilder text =
                 new StringBuilder(
-                        "Request "
-                                + request.id()
-                                + " of "
-                                + CliFormat.time(request.asked())
-                                + ": "
-                                + request.state()
-                                + "\n");
-        text.append(
-                request.by()
-                        + " asks to "
-                        + request.what()
-                        + (request.reason().isEmpty() ? "." : ": \"" + request.reason() + "\"")
-                        + "\n");
+                        "Request %s of %s: %s\n"
+                                .formatted(
+                                        request.id(),
+                                        CliFormat.time(request.asked()),
+                                        request.state()));
+        String reasonSuffix = request.reason().isEmpty() ? "." : ": \"" + request.reason() + "\"";
+        text.append("%s asks to %s%s\n".formatted(request.by(), request.what(), reasonSuffix));
         request.harm().forEach(line -> text.append("! " + line + "\n"));
         request.details().forEach(line -> text.append("  " + line + "\n"));
         if (request.state() != ApprovalApi.State.WAITING) {
@@ -64,15 +58,13 @@ public final class ApprovalCommand {
     }
 
     private static String describeWithNextStep(Request request) {
-        return describe(request)
-                + (request.state() == ApprovalApi.State.WAITING
-                        ? (request.hindrance() == null
-                                        ? "You can sign"
-                                        : "Another approver must sign")
-                                + ": holdfast approval approve "
-                                + request.id()
-                                + "\n"
-                        : "");
+        if (request.state() != ApprovalApi.State.WAITING) {
+            return describe(request);
+        }
+        String whoSigns =
+                request.hindrance() == null ? "You can sign" : "Another approver must sign";
+        return "%s%s: holdfast approval approve %s\n"
+                .formatted(describe(request), whoSigns, request.id());
     }
 
     private static int submitAndPrint(
@@ -140,14 +132,12 @@ public final class ApprovalCommand {
                                     CliFormat.time(r.asked()),
                                     r.by(),
                                     r.what()));
-            output.result(
-                    all,
-                    (all.on()
-                                    ? "Two-person approval is on. Approvers: "
-                                            + String.join(", ", all.people())
-                                    : "Two-person approval is off. To enable it: holdfast approval on")
-                            + "\n"
-                            + (table.isEmpty() ? "No requests.\n" : table));
+            String approvalState =
+                    all.on()
+                            ? "Two-person approval is on. Approvers: "
+                                    + String.join(", ", all.people())
+                            : "Two-person approval is off. To enable it: holdfast approval on";
+            output.result(all, approvalState + "\n" + (table.isEmpty() ? "No requests.\n" : table));
             return ExitCode.DONE;
         }
     }

@@ -230,18 +230,15 @@ public final class AuditCommand {
             boolean damaged =
                     proofs.stream().anyMatch(p -> p.answered() && !p.problems().isEmpty());
             String newest = proofs.getFirst().size() + ":" + proofs.getFirst().head();
+            String findings =
+                    problems.isEmpty() ? "The audit log is intact." : String.join("\n", problems);
+            String repairHint =
+                    damaged
+                            ? "\nNodes repair their files from each other, and keep the damaged ones in data/audit/aside. Repeat this in a minute."
+                            : "";
             output.result(
                     new Verdict(problems.isEmpty(), newest, proofs, problems),
-                    table
-                            + "\n"
-                            + (problems.isEmpty()
-                                    ? "The audit log is intact."
-                                    : String.join("\n", problems))
-                            + (damaged
-                                    ? "\nNodes repair their files from each other, and keep the damaged ones in data/audit/aside. Repeat this in a minute."
-                                    : "")
-                            + "\nHead: "
-                            + newest);
+                    "%s\n%s%s\nHead: %s".formatted(table, findings, repairHint, newest));
             return damaged || rewritten.isPresent()
                     ? ExitCode.FAILED
                     : problems.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
@@ -358,14 +355,8 @@ public final class AuditCommand {
             output.note(
                     firstEntry > last
                             ? "No entry is in that range."
-                            : "Entries "
-                                    + firstEntry
-                                    + " to "
-                                    + last
-                                    + ". Head: "
-                                    + last
-                                    + ":"
-                                    + AuditEntry.hashOf(line));
+                            : "Entries %s to %s. Head: %s:%s"
+                                    .formatted(firstEntry, last, last, AuditEntry.hashOf(line)));
             if (node.getValue().waiting() > 0) {
                 output.note(
                         "Not included: %s queued on node %s; see: holdfast audit list"

@@ -157,15 +157,13 @@ public final class CertificatesCommand extends ApiCommand {
             Map<String, Object> result = new LinkedHashMap<>();
             result.put("renewed", renewed);
             result.put("missing", missing);
+            String missingNote =
+                    missing.isEmpty()
+                            ? ""
+                            : "Did not answer: %s. Repeat this when they are back.\n"
+                                    .formatted(String.join(", ", missing));
             output.result(
-                    result,
-                    "Renewed: "
-                            + String.join(", ", renewed)
-                            + "\n"
-                            + (missing.isEmpty()
-                                    ? ""
-                                    : "Did not answer: %s. Repeat this when they are back.\n"
-                                            .formatted(String.join(", ", missing))));
+                    result, "Renewed: %s\n%s".formatted(String.join(", ", renewed), missingNote));
             return missing.isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
 

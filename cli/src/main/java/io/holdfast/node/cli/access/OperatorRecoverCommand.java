@@ -127,16 +127,14 @@ final class OperatorRecoverCommand implements Callable<Integer> {
         }
         String until =
                 (listed ? full : temporary).chain().getFirst().getNotAfter().toInstant().toString();
+        String nextStep =
+                listed
+                        ? "Revoke those whose folders are lost; see: holdfast operator list\n"
+                        : "Repeat this command once a site is active, to keep access.\n";
         output.result(
                 new Recovered(name, context.toString(), until, listed),
-                "You are operator "
-                        + name
-                        + " until "
-                        + until
-                        + (listed
-                                ? ". Revoke those whose folders are lost; see: holdfast operator list\n"
-                                : ". Repeat this command once a site is active, to keep access.\n")
-                        + CommonOptions.usageHint(context));
+                "You are operator %s until %s. %s%s"
+                        .formatted(name, until, nextStep, CommonOptions.usageHint(context)));
     }
 
     private boolean tryRegister(

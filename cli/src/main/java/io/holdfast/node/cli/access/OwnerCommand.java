@@ -272,12 +272,9 @@ public final class OwnerCommand {
                 saved = savePermit(cluster, owner, own, issuer);
                 List<String> names = own.stream().map(Resource::name).toList();
                 done.put(owner.name(), names);
-                output.note(
-                        "Owner "
-                                + owner.name()
-                                + (revoke
-                                        ? " has no permit."
-                                        : " may restore among: " + String.join(", ", names) + "."));
+                String permitState =
+                        revoke ? "has no permit" : "may restore among: " + String.join(", ", names);
+                output.note("Owner %s %s.".formatted(owner.name(), permitState));
             }
             output.printSaved(
                     Objects.requireNonNull(saved).with(done),

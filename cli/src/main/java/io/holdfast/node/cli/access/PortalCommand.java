@@ -197,6 +197,10 @@ public final class PortalCommand implements Callable<Integer> {
             own.save(home.resolve("identity"));
             DurableFile.write(
                     file, PortalConfig.initialYaml(at, nodes).getBytes(StandardCharsets.UTF_8));
+            String folderStep =
+                    renew
+                            ? "Replace its old identity with " + home.resolve("identity")
+                            : "Copy its folder to that host";
             output.printSaved(
                     saved.with(
                             new TreeMap<>(
@@ -207,16 +211,8 @@ public final class PortalCommand implements Callable<Integer> {
                                             urlOf(listed),
                                             "config",
                                             file.toString()))),
-                    "Portal "
-                            + name
-                            + " is created, for "
-                            + urlOf(listed)
-                            + (renew
-                                    ? ". Replace its old identity with " + home.resolve("identity")
-                                    : ". Copy its folder to that host")
-                            + ", and start it there: holdfast portal --config "
-                            + file
-                            + "\n");
+                    "Portal %s is created, for %s. %s, and start it there: holdfast portal --config %s\n"
+                            .formatted(name, urlOf(listed), folderStep, file));
             return ExitCode.DONE;
         }
     }

@@ -61,13 +61,17 @@ public final class SsoCommand {
                         ? PortalCommand.urls(cluster).stream()
                         : cluster.context().nodes().stream()
                                 .map(n -> AccountToken.consoleUrl(n.rest()));
+        String redirectLines =
+                baseUrls.map(baseUrl -> "  " + baseUrl + SsoConfig.CALLBACK_PATH + "\n")
+                        .collect(Collectors.joining());
+        String emailHint =
+                provider.identifiesByEmail()
+                        ? "The provider must mark addresses as verified. By default, Entra ID and authentik do not: use --name-claim oid for the first, sub for the second.\n"
+                        : "";
         return "Users sign in at %s, where this cluster is client %s. They are identified by the claim %s.%nAllow these redirect addresses there, under the names that browsers use:%n"
                         .formatted(provider.issuer(), provider.client(), provider.nameClaim())
-                + baseUrls.map(baseUrl -> "  " + baseUrl + SsoConfig.CALLBACK_PATH + "\n")
-                        .collect(Collectors.joining())
-                + (provider.identifiesByEmail()
-                        ? "The provider must mark addresses as verified. By default, Entra ID and authentik do not: use --name-claim oid for the first, sub for the second.\n"
-                        : "")
+                + redirectLines
+                + emailHint
                 + "Add a user: holdfast user add NAME --role ROLE --sso WHO\n";
     }
 

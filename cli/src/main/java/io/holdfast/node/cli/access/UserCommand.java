@@ -309,15 +309,14 @@ public final class UserCommand {
                             .filter(a -> a.by().equals(name) && !a.equals(user))
                             .map(AccountView::name)
                             .toList();
+            String stillValidNote =
+                    createdByUser.isEmpty()
+                            ? ""
+                            : " Created by that user and still valid: %s."
+                                    .formatted(String.join(", ", createdByUser));
             output.printSaved(
                     accounts.remove(user, confirmation.reason()),
-                    "User "
-                            + name
-                            + " is removed."
-                            + (createdByUser.isEmpty()
-                                    ? ""
-                                    : " Created by that user and still valid: %s."
-                                            .formatted(String.join(", ", createdByUser))));
+                    "User %s is removed.%s".formatted(name, stillValidNote));
             return ExitCode.DONE;
         }
     }

@@ -164,6 +164,10 @@ public final class BackupsCommand extends ApiCommand {
                         "MACHINE",
                         "WHAT");
         for (PieceView piece : pieces) {
+            String markSuffix = BackupMark.warningOf(piece).map(mark -> " " + mark).orElse("");
+            String stateSuffix = piece.state().equals("NORMAL") ? "" : " " + piece.state();
+            String siteSuffix =
+                    piece.keptAt().size() == 1 ? ", only at " + piece.keptAt().getFirst() : "";
             table.row(
                     piece.piece().toString(),
                     piece.clientName(),
@@ -177,11 +181,9 @@ public final class BackupsCommand extends ApiCommand {
                     piece.storedBytes().map(CliFormat::bytes).orElse("-"),
                     FileChanges.of(piece.optional()).map(FileChanges::words).orElse("-"),
                     JobCommandSupport.formatProtection(piece.protection())
-                            + BackupMark.warningOf(piece).map(mark -> " " + mark).orElse("")
-                            + (piece.state().equals("NORMAL") ? "" : " " + piece.state())
-                            + (piece.keptAt().size() == 1
-                                    ? ", only at " + piece.keptAt().getFirst()
-                                    : ""),
+                            + markSuffix
+                            + stateSuffix
+                            + siteSuffix,
                     piece.originCatalog(),
                     piece.facts().labelWords(),
                     piece.facts().machineName(),

@@ -114,15 +114,14 @@ public final class DiffCommand extends BackupReadCommand {
                         report.lines,
                         report.damaged),
                 report.totals.entrySet().stream()
-                        .map(total ->
-                                CliFormat.count(total.getValue().count())
-                                        + (total.getKey().equals("metadata")
-                                                ? " with other metadata"
-                                                : " "
-                                                        + total.getKey()
-                                                        + " ("
-                                                        + CliFormat.bytes(total.getValue().bytes())
-                                                        + ")"))
+                        .map(total -> {
+                            String count = CliFormat.count(total.getValue().count());
+                            if (total.getKey().equals("metadata")) {
+                                return count + " with other metadata";
+                            }
+                            String size = CliFormat.bytes(total.getValue().bytes());
+                            return "%s %s (%s)".formatted(count, total.getKey(), size);
+                        })
                         .collect(Collectors.joining(", ")));
         return report.damaged.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
     }

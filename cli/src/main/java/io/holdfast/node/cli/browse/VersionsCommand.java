@@ -137,15 +137,16 @@ public final class VersionsCommand extends ApiCommand {
                     v.piece().toString(),
                     v.label());
         }
-        output.result(
-                versions,
-                (table.isEmpty()
-                                ? "None of the newest " + searched + " backups has " + file + ".\n"
-                                : table.toString())
-                        + (all.size() > searched
-                                ? CliFormat.count(all.size() - searched)
-                                        + " older backups were not searched; see --limit.\n"
-                                : ""));
+        String versionsText =
+                table.isEmpty()
+                        ? "None of the newest " + searched + " backups has " + file + ".\n"
+                        : table.toString();
+        String limitHint =
+                all.size() > searched
+                        ? CliFormat.count(all.size() - searched)
+                                + " older backups were not searched; see --limit.\n"
+                        : "";
+        output.result(versions, versionsText + limitHint);
         return versions.isEmpty() ? ExitCode.FAILED : ExitCode.DONE;
     }
 

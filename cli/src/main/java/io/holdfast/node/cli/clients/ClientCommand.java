@@ -288,18 +288,19 @@ public final class ClientCommand {
                         client.drAddress().isEmpty()
                                 && !client.isAtNeitherSite()
                                 && !cluster.context().nodes(Site.DR).isEmpty();
+                String standInHint =
+                        lacksStandIn
+                                ? "After a failover, DR backs it up if it is still reachable, and else it is SUSPENDED. To prepare a stand-in (a replacement machine) at DR: holdfast client enrol %s --dr-address HOST\n"
+                                        .formatted(name)
+                                : "";
                 output.printSaved(
                         invited,
-                        "Client "
-                                + name
-                                + " is added. "
-                                + invited.result().text()
-                                + deviceHint(client)
-                                + (lacksStandIn
-                                        ? "After a failover, DR backs it up if it is still reachable, and else it is SUSPENDED. To prepare a stand-in (a replacement machine) at DR: holdfast client enrol "
-                                                + name
-                                                + " --dr-address HOST\n"
-                                        : ""));
+                        "Client %s is added. %s%s%s"
+                                .formatted(
+                                        name,
+                                        invited.result().text(),
+                                        deviceHint(client),
+                                        standInHint));
                 return ExitCode.DONE;
             }
             AgentEnroller.Enrolled enrolled = AgentEnroller.enrol(cluster, clusterDir, added, keys);
@@ -497,13 +498,11 @@ public final class ClientCommand {
             ResourceView old = ResourceLookup.requireClient(cluster, name);
             ResourceView changed = undo ? old.without("retired") : old.with("retired", "true");
             Saved<ResourceView> stored = cluster.put(changed);
-            output.printSaved(
-                    stored,
-                    "Client "
-                            + old.name()
-                            + (undo
-                                    ? " is backed up again."
-                                    : " is retired. Its backups can be restored until they expire."));
+            String newState =
+                    undo
+                            ? "backed up again."
+                            : "retired. Its backups can be restored until they expire.";
+            output.printSaved(stored, "Client %s is %s".formatted(old.name(), newState));
             return ExitCode.DONE;
         }
     }

@@ -86,10 +86,9 @@ final class ClientConfirmCommand extends ApiCommand {
         if (undoAlways) {
             return "The next machine that takes over for " + client + " must be confirmed again.";
         }
-        return "The machine of "
-                + client
-                + " at the active site is in service "
-                + (changed.isEmpty() ? "already." : "for " + String.join(", ", changed) + ".")
-                + (always ? " So will be each one that takes over." : "");
+        String forWhat = changed.isEmpty() ? "already." : "for " + String.join(", ", changed) + ".";
+        String alwaysNote = always ? " So will be each one that takes over." : "";
+        return "The machine of %s at the active site is in service %s%s"
+                .formatted(client, forWhat, alwaysNote);
     }
 }

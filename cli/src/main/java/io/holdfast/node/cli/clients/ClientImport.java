@@ -133,15 +133,17 @@ final class ClientImport {
         }
         if (options.dryRun()) {
             List<String> names = clients.stream().map(ResourceView::name).toList();
+            String clientLines =
+                    names.stream()
+                            .map(name -> "+ client " + name + "\n")
+                            .collect(Collectors.joining());
             output.result(
                     new Planned(names, result.existing()),
-                    names.stream()
-                                    .map(name -> "+ client " + name + "\n")
-                                    .collect(Collectors.joining())
-                            + Counts.of(names.size(), "client")
-                            + " would be added; "
-                            + CliFormat.count(result.existing().size())
-                            + " already present. Nothing was changed.");
+                    "%s%s would be added; %s already present. Nothing was changed."
+                            .formatted(
+                                    clientLines,
+                                    Counts.of(names.size(), "client"),
+                                    CliFormat.count(result.existing().size())));
             return ExitCode.DONE;
         }
         loadEnrolmentKeys(clients, resources);
@@ -161,19 +163,20 @@ final class ClientImport {
                         invites
                                 ? Optional.of(new InvitationIssuer(cluster, options.validity()))
                                 : Optional.empty());
-        String summary =
-                describeAdded()
-                        + (result.existing().isEmpty()
-                                ? ". "
-                                : ", and "
-                                        + Counts.of(
-                                                result.existing().size(),
-                                                "that already existed is unchanged. ",
-                                                "that already existed are unchanged. "))
-                        + (invites
-                                ? "Each join command is a secret, and works once, until %s.\n"
-                                        .formatted(result.join().getFirst().until())
-                                : "Start each agent on its machine: holdfast agent --config FOLDER/agent.json\n");
+        String existingNote =
+                result.existing().isEmpty()
+                        ? ". "
+                        : ", and "
+                                + Counts.of(
+                                        result.existing().size(),
+                                        "that already existed is unchanged. ",
+                                        "that already existed are unchanged. ");
+        String nextStep =
+                invites
+                        ? "Each join command is a secret, and works once, until %s.\n"
+                                .formatted(result.join().getFirst().until())
+                        : "Start each agent on its machine: holdfast agent --config FOLDER/agent.json\n";
+        String summary = describeAdded() + existingNote + nextStep;
         output.note(summary + output.protectionLine(saved).strip());
         if (output.isJson()) {
             output.printSaved(saved.with(result), "");

@@ -101,13 +101,9 @@ public final class CatalogCommand {
                                         && c.reachable())) {
                     if (System.nanoTime() - began > OPEN_TIMEOUT.toNanos()) {
                         progress.note(
-                                "Node "
-                                        + node
-                                        + " does not serve catalog "
-                                        + catalog
-                                        + " yet. Give it no client before it does: start the node, and open port "
-                                        + ClusterPlan.CATALOG_PORT
-                                        + " between the nodes. Then see: holdfast catalog list");
+                                "Node %s does not serve catalog %s yet. Give it no client before it does: start the node, and open port %s between the nodes."
+                                                .formatted(node, catalog, ClusterPlan.CATALOG_PORT)
+                                        + " Then see: holdfast catalog list");
                         return false;
                     }
                     progress.show("Waiting for node " + node + " to open the catalog");

@@ -97,21 +97,19 @@ public final class ReadmitCommand extends ApiCommand {
         result.put("newMember", done.newMember());
         result.put("setAside", done.setAside().stream().map(Path::toString).toList());
         result.put("lost", List.copyOf(lostNodes));
+        String joinsHow = done.newMember() ? "as a new member" : "with the log it has";
+        String setAsidePaths =
+                String.join(", ", done.setAside().stream().map(Path::toString).toList());
+        String lostNodesHint =
+                lostNodes.isEmpty()
+                        ? ""
+                        : "Then readmit %s before it is started.\n"
+                                .formatted(String.join(", ", lostNodes));
         output.result(
                 result,
-                "Node "
-                        + config.node()
-                        + " is readmitted and joins "
-                        + (done.newMember() ? "as a new member" : "with the log it has")
-                        + ".\nSet aside: "
-                        + String.join(", ", done.setAside().stream().map(Path::toString).toList())
-                        + "\nNow start it: holdfast server --config "
-                        + configFile
-                        + "\n"
-                        + (lostNodes.isEmpty()
-                                ? ""
-                                : "Then readmit %s before it is started.\n"
-                                        .formatted(String.join(", ", lostNodes))));
+                "Node %s is readmitted and joins %s.\nSet aside: %s\nNow start it: holdfast server --config %s\n%s"
+                        .formatted(
+                                config.node(), joinsHow, setAsidePaths, configFile, lostNodesHint));
         return ExitCode.DONE;
     }
 

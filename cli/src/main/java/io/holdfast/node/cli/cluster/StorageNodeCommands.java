@@ -92,21 +92,17 @@ final class StorageNodeCommands {
                             cluster, new SiteApi.SiteChange(at.word(), List.of(name), node));
             JoinShellSnippet line =
                     invitations.inviteNode(node, at, name, issuer, sealed, true).result();
+            String startStep =
+                    writeFolder
+                            ? "Copy its folder to its machine, and start it there:\n  holdfast server --config "
+                                    + SiteCommand.Add.writeNodeFolder(dir, node, line, output)
+                                    + "\n"
+                            : line.text();
             output.printSaved(
                     saved.with(
                             new Changed(node, at.word(), writeFolder ? List.of() : List.of(line))),
-                    "Storage node "
-                            + node
-                            + " is added to site "
-                            + at.word()
-                            + ". "
-                            + (writeFolder
-                                    ? "Copy its folder to its machine, and start it there:\n  holdfast server --config "
-                                            + SiteCommand.Add.writeNodeFolder(
-                                                    dir, node, line, output)
-                                            + "\n"
-                                    : line.text())
-                            + "Then name it among the storages of a device; see: holdfast device set --help\n"
+                    "Storage node %s is added to site %s. %sThen name it among the storages of a device; see: holdfast device set --help\n"
+                                    .formatted(node, at.word(), startStep)
                             + "The MBR has changed: put a new copy of a node's mbr.json into the safe.\n");
             return ExitCode.DONE;
         }

@@ -61,13 +61,12 @@ public final class AckPolicyCommand extends ApiCommand {
 
     /** Returns a line like {@code Ack policy availability; UNPROTECTED: RPO at risk since ...}. */
     public static String formatAckPolicy(StatusView status) {
-        return "Ack policy "
-                + status.ackPolicy()
-                + (status.ackPolicyBinds() ? "" : " (suspended: the other site is lost)")
-                + "; "
-                + (status.level() == null
+        String suspendedNote =
+                status.ackPolicyBinds() ? "" : " (suspended: the other site is lost)";
+        String levelText =
+                status.level() == null
                         ? "level unknown here: ask the leader of site " + status.activeSite()
-                        : status.level() + CliFormat.rpoRiskSuffix(status.rpoAtRisk()))
-                + "\n";
+                        : status.level() + CliFormat.rpoRiskSuffix(status.rpoAtRisk());
+        return "Ack policy %s%s; %s\n".formatted(status.ackPolicy(), suspendedNote, levelText);
     }
 }

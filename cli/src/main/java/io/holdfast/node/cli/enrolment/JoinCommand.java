@@ -131,11 +131,11 @@ public final class JoinCommand implements Callable<Integer> {
                     + node.file();
         }
         boolean again = Files.exists(node.data().resolve("raft"));
-        return (again ? "Start it again: " : "Start it: ")
-                + (usesSystemd(folder)
-                        ? (again ? "systemctl restart" : "systemctl enable --now")
-                                + " holdfast-server@"
-                                + node.node()
-                        : "holdfast server --config " + node.file());
+        String systemctl = again ? "systemctl restart" : "systemctl enable --now";
+        String startCommand =
+                usesSystemd(folder)
+                        ? systemctl + " holdfast-server@" + node.node()
+                        : "holdfast server --config " + node.file();
+        return (again ? "Start it again: " : "Start it: ") + startCommand;
     }
 }

@@ -120,13 +120,11 @@ public final class FilledCommandForm {
      */
     public void validate() {
         if (!missingFields().isEmpty()) {
-            throw ApiException.usage(
-                    "Required: "
-                            + missingFields().stream()
-                                    .map(FormField::label)
-                                    .collect(Collectors.joining(", "))
-                            + ".",
-                    "Fill it in.");
+            String missingLabels =
+                    missingFields().stream()
+                            .map(FormField::label)
+                            .collect(Collectors.joining(", "));
+            throw ApiException.usage("Required: " + missingLabels + ".", "Fill it in.");
         }
         requireAtMost(fieldValues.size(), MAX_VALUES, "values");
         requireAtMost(

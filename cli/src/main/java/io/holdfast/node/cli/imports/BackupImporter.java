@@ -177,14 +177,13 @@ final class BackupImporter {
                         id,
                         id == null ? message : null));
         output.note(
-                CliFormat.time(time)
-                        + "  "
-                        + client.name()
-                        + "  "
-                        + backup.name()
-                        + ": "
-                        + (id == null ? "FAILED. " : "")
-                        + message);
+                "%s  %s  %s: %s%s"
+                        .formatted(
+                                CliFormat.time(time),
+                                client.name(),
+                                backup.name(),
+                                id == null ? "FAILED. " : "",
+                                message));
         return Optional.ofNullable(id);
     }
 
@@ -197,19 +196,20 @@ final class BackupImporter {
     /** Prints the result, with the advice if anything was imported. @return the exit code */
     int finish(String advice) {
         long imported = count(State.IMPORTED) + count(State.IMPORTED_IN_PART);
+        String inPartNote =
+                count(State.IMPORTED_IN_PART) == 0
+                        ? ""
+                        : " (" + count(State.IMPORTED_IN_PART) + " in part)";
+        String adviceLine = imported == 0 ? "" : "\n" + advice;
         output.result(
                 new Summary(results, warnings),
-                Counts.of(imported, "backup")
-                        + " imported"
-                        + (count(State.IMPORTED_IN_PART) == 0
-                                ? ""
-                                : " (" + count(State.IMPORTED_IN_PART) + " in part)")
-                        + ", "
-                        + count(State.ALREADY_THERE)
-                        + " already there, "
-                        + count(State.FAILED)
-                        + " failed."
-                        + (imported == 0 ? "" : "\n" + advice));
+                "%s imported%s, %s already there, %s failed.%s"
+                        .formatted(
+                                Counts.of(imported, "backup"),
+                                inPartNote,
+                                count(State.ALREADY_THERE),
+                                count(State.FAILED),
+                                adviceLine));
         if (count(State.FAILED) > 0) {
             return ExitCode.FAILED;
         }

@@ -96,12 +96,11 @@ final class ImportJobDriver {
                     return job;
                 }
                 progress.show(
-                        backup.name()
-                                + ": "
-                                + Counts.of(monitor.files(), "file")
-                                + ", "
-                                + CliFormat.bytes(monitor.bytesRead())
-                                + " read");
+                        "%s: %s, %s read"
+                                .formatted(
+                                        backup.name(),
+                                        Counts.of(monitor.files(), "file"),
+                                        CliFormat.bytes(monitor.bytesRead())));
                 Thread.sleep(100);
             }
         } finally {

@@ -367,16 +367,21 @@ public final class GroupRestoreCommand extends ApiCommand {
                             sealed.get(i).openSettings(roots.get(i)));
             boolean isNew = changes.hasChanges() && !confirmedBackups.contains(piece.piece());
             output.note(
-                    piece.clientName()
-                            + ", backup "
-                            + piece.piece()
-                            + ": "
-                            + changes.format(showLines || withLines && isNew));
+                    "%s, backup %s: %s"
+                            .formatted(
+                                    piece.clientName(),
+                                    piece.piece(),
+                                    changes.format(showLines || withLines && isNew)));
             if (isNew) {
                 unconfirmed.add(piece);
             }
         }
         if (!unconfirmed.isEmpty() && !dryRun) {
+            String linesHint = withLines ? "" : "Read them with --lines. ";
+            String pieceOptions =
+                    unconfirmed.stream()
+                            .map(piece -> " --piece " + piece.piece())
+                            .collect(Collectors.joining());
             throw CliException.refused(
                     "These settings of %s are not confirmed for '%s'; nothing was started."
                             .formatted(
@@ -384,11 +389,8 @@ public final class GroupRestoreCommand extends ApiCommand {
                                             .map(PieceView::clientName)
                                             .collect(Collectors.joining(", ")),
                                     targetGroup),
-                    (withLines ? "" : "Read them with --lines. ")
-                            + "If they are right, run the command again with:"
-                            + unconfirmed.stream()
-                                    .map(piece -> " --piece " + piece.piece())
-                                    .collect(Collectors.joining()));
+                    "%sIf they are right, run the command again with:%s"
+                            .formatted(linesHint, pieceOptions));
         }
         return roots.subList(0, pieces.size());
     }

@@ -76,17 +76,17 @@ public final class JobsCommand extends ApiCommand {
                         "METADATA");
         for (JobView job : jobs) {
             String level = job.level();
+            String waitSuffix =
+                    job.state() == JobView.State.OPEN
+                                    && job.progress().phase().startsWith(JobView.Progress.WAITS)
+                            ? ", " + job.progress().phase()
+                            : "";
             table.row(
                     job.id().toString(),
                     level == null ? job.kind() : job.kind() + "/" + level,
                     job.clientName(),
                     job.state().name()
-                            + (job.state() == JobView.State.OPEN
-                                            && job.progress()
-                                                    .phase()
-                                                    .startsWith(JobView.Progress.WAITS)
-                                    ? ", " + job.progress().phase()
-                                    : "")
+                            + waitSuffix
                             + JobCommandSupport.greenSuffix(job)
                             + JobCommandSupport.successorSuffix(job),
                     CliFormat.time(job.started()),

@@ -260,20 +260,25 @@ final class KeyRotateCommand extends ApiCommand {
     }
 
     private static String formatResult(Rotated result) {
-        return "The keys are rotated. The next backup of "
-                + Counts.of(result.clients(), "client")
-                + " is sent in full, with new keys.\n"
-                + (result.continued()
+        String continuedNote =
+                result.continued()
                         ? "This has finished an earlier rotation, and set no passphrase. After another leak, run it again.\n"
-                        : "")
-                + (result.newCa()
+                        : "";
+        String caNote =
+                result.newCa()
                         ? "The former CA is revoked. Nodes and users have new certificates; agents get theirs when a node next reaches them.\n"
-                        : "The CA is unchanged: an earlier passphrase and an old MBR may still create an administrator.\n")
-                + (result.revoked().isEmpty()
+                        : "The CA is unchanged: an earlier passphrase and an old MBR may still create an administrator.\n";
+        String revokedNote =
+                result.revoked().isEmpty()
                         ? ""
                         : "Revoked, to be added again: %s\n"
-                                .formatted(String.join(", ", result.revoked())))
-                + PassphraseCommand.outdatedNodesWarning(result.behind())
-                + "Replace your copies of mbr.json with a node's.\n";
+                                .formatted(String.join(", ", result.revoked()));
+        return "The keys are rotated. The next backup of %s is sent in full, with new keys.\n%s%s%s%sReplace your copies of mbr.json with a node's.\n"
+                .formatted(
+                        Counts.of(result.clients(), "client"),
+                        continuedNote,
+                        caNote,
+                        revokedNote,
+                        PassphraseCommand.outdatedNodesWarning(result.behind()));
     }
 }

@@ -211,15 +211,14 @@ public final class MethodCommand {
                                     v.vendor(),
                                     String.join(", ", v.fingerprints()),
                                     v.problem() == null ? "" : "trust it again: " + v.problem()));
-            output.result(
-                    all,
+            String methodTable =
                     methods.toStringOr(
-                                    "No packages: agents use what they have built in. See: holdfast method add --help\n")
-                            + (vendors.isEmpty() ? "" : "\n" + vendors)
-                            + all.methods().stream()
-                                    .map(Shown::formatProblems)
-                                    .collect(Collectors.joining())
-                            + reports.unreachableWarning());
+                            "No packages: agents use what they have built in. See: holdfast method add --help\n");
+            String vendorTable = vendors.isEmpty() ? "" : "\n" + vendors;
+            String problemLines =
+                    all.methods().stream().map(Shown::formatProblems).collect(Collectors.joining());
+            output.result(
+                    all, methodTable + vendorTable + problemLines + reports.unreachableWarning());
             return ExitCode.DONE;
         }
     }
@@ -290,6 +289,8 @@ public final class MethodCommand {
                             Objects.requireNonNullElse(c.version(), "-"),
                             CliFormat.time(c.at()),
                             Objects.requireNonNullElse(c.problem(), "")));
+            String signerNote = entry.signer().map(who -> "; signed by " + who).orElse("");
+            String packageTable = packages.isEmpty() ? "" : "\n" + packages;
             output.result(
                     new Whole(
                             shown,
@@ -297,17 +298,15 @@ public final class MethodCommand {
                             kept,
                             checks,
                             reports.unreachableNodes()),
-                    "Method "
-                            + name
-                            + ": "
-                            + shown.plan()
-                            + entry.signer().map(who -> "; signed by " + who).orElse("")
-                            + ".\n"
-                            + (packages.isEmpty() ? "" : "\n" + packages)
-                            + "\n"
-                            + (agents.isEmpty() ? "No agent was asked for it yet.\n" : agents)
-                            + shown.formatProblems()
-                            + reports.unreachableWarning());
+                    "Method %s: %s%s.\n%s\n%s%s%s"
+                            .formatted(
+                                    name,
+                                    shown.plan(),
+                                    signerNote,
+                                    packageTable,
+                                    agents.isEmpty() ? "No agent was asked for it yet.\n" : agents,
+                                    shown.formatProblems(),
+                                    reports.unreachableWarning()));
             return ExitCode.DONE;
         }
     }

@@ -56,18 +56,12 @@ final class MethodEditCommands {
     }
 
     private static String describe(MethodRollout rollout) {
-        return "Method "
-                + rollout.name()
-                + ": "
-                + rollout.plan()
-                + ".\n"
-                + (rollout.next().isEmpty()
+        String nextSteps =
+                rollout.next().isEmpty()
                         ? ""
-                        : "Check progress: holdfast method show "
-                                + rollout.name()
-                                + "\nThen roll it out to all: holdfast method rollout "
-                                + rollout.name()
-                                + "\n");
+                        : "Check progress: holdfast method show %s\nThen roll it out to all: holdfast method rollout %s\n"
+                                .formatted(rollout.name(), rollout.name());
+        return "Method %s: %s.\n%s".formatted(rollout.name(), rollout.plan(), nextSteps);
     }
 
     /** Parses a version, and requires that the method has a package of it. */
@@ -119,19 +113,17 @@ final class MethodEditCommands {
             MethodRollout rollout =
                     planRollout(repository, repository.rolloutOrNone(manifest.name()), item);
             List<String> lacking = upload(repository, path, item, output);
+            String warningLines =
+                    lacking.stream().map(line -> "! " + line + "\n").collect(Collectors.joining());
             output.printSaved(
                     repository.publish(rollout).with(MethodCommand.Shown.of(rollout, lacking)),
-                    "Added "
-                            + manifest.title()
-                            + " of "
-                            + manifest.vendor()
-                            + ". It may access: "
-                            + manifest.describeAccess()
-                            + ".\n"
-                            + describe(rollout)
-                            + lacking.stream()
-                                    .map(line -> "! " + line + "\n")
-                                    .collect(Collectors.joining()));
+                    "Added %s of %s. It may access: %s.\n%s%s"
+                            .formatted(
+                                    manifest.title(),
+                                    manifest.vendor(),
+                                    manifest.describeAccess(),
+                                    describe(rollout),
+                                    warningLines));
             return lacking.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
         }
 
@@ -375,15 +367,15 @@ final class MethodEditCommands {
             if (version == null) {
                 var _ = repository.requireMethod(name);
                 MethodRollout rollout = repository.rolloutOrNone(name);
+                String consequence =
+                        BUILT_IN_METHODS.contains(name)
+                                ? "It continues with what was installed manually."
+                                : "Clients whose backups need it: %s. Its old backups can then be restored only as files."
+                                        .formatted(repository.clientsUsing(name).size());
                 confirmation.require(
                         cluster,
-                        "Every agent will remove its package of "
-                                + name
-                                + ". "
-                                + (BUILT_IN_METHODS.contains(name)
-                                        ? "It continues with what was installed manually."
-                                        : "Clients whose backups need it: %s. Its old backups can then be restored only as files."
-                                                .formatted(repository.clientsUsing(name).size())),
+                        "Every agent will remove its package of %s. %s"
+                                .formatted(name, consequence),
                         output);
                 return publishAndPrint(
                         repository, rollout.withoutVersions(rollout.versions()), output, "");

@@ -99,16 +99,11 @@ final class VendorCommands {
             MethodStatementClient repository = new MethodStatementClient(cluster);
             boolean drops = !keys.containsAll(repository.trustedKeys(vendor));
             Saved<VendorTrustStatement> saved = repository.trust(vendor, keys);
+            String keyWarning =
+                    drops ? "! It had another key. Agents remove the packages of that one.\n" : "";
             output.printSaved(
                     saved.with(MethodCommand.Vendor.of(saved.result(), null)),
-                    "Vendor "
-                            + vendor
-                            + " is "
-                            + saved.result().summary()
-                            + ".\n"
-                            + (drops
-                                    ? "! It had another key. Agents remove the packages of that one.\n"
-                                    : ""));
+                    "Vendor %s is %s.\n%s".formatted(vendor, saved.result().summary(), keyWarning));
             return ExitCode.DONE;
         }
     }

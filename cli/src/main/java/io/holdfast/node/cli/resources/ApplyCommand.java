@@ -126,13 +126,13 @@ public final class ApplyCommand extends ApiCommand {
         String shown = formatChanges(plan) + describeUnlisted(plan);
         if (dryRun) {
             boolean refused = !impact.forecast().refused().isEmpty();
+            String refusalLines =
+                    refused ? "The cluster would refuse:\n" + impact.formatRefusals() : "";
             output.result(
                     new Shown(plan.changes(), plan.others(), impact.forecast()),
                     shown
                             + impact.formatWarnings()
-                            + (refused
-                                    ? "The cluster would refuse:\n" + impact.formatRefusals()
-                                    : "")
+                            + refusalLines
                             + formatTotals(plan, "Would be: ")
                             + " Nothing was changed.");
             return refused ? ExitCode.REFUSED : ExitCode.DONE;
@@ -190,12 +190,8 @@ public final class ApplyCommand extends ApiCommand {
             int done = 0;
             for (Change client : clients) {
                 progress.show(
-                        "Client "
-                                + client.resource().name()
-                                + ": "
-                                + ++done
-                                + " of "
-                                + clients.size());
+                        "Client %s: %s of %s"
+                                .formatted(client.resource().name(), ++done, clients.size()));
                 AgentEnroller.Enrolled enrolled =
                         enrol(cluster, client.resource().toResource(), keys, progress);
                 saved.add(enrolled.stored());
@@ -303,11 +299,13 @@ public final class ApplyCommand extends ApiCommand {
         if (!folders.isEmpty()) {
             AgentEnroller.startInstructions(folders).lines().forEach(lines::add);
         }
-        return lines.stream().limit(MAX_LINES_SHOWN).collect(Collectors.joining("\n"))
-                + (lines.size() > MAX_LINES_SHOWN
+        String firstLines = lines.stream().limit(MAX_LINES_SHOWN).collect(Collectors.joining("\n"));
+        String moreNote =
+                lines.size() > MAX_LINES_SHOWN
                         ? "\nAnd %s more of these."
                                 .formatted(CliFormat.count(lines.size() - MAX_LINES_SHOWN))
-                        : "");
+                        : "";
+        return firstLines + moreNote;
     }
 
     private static String formatField(Verb verb, ApplyPlan.Difference field) {
@@ -351,12 +349,11 @@ public final class ApplyCommand extends ApiCommand {
     }
 
     private static String formatTotals(ApplyPlan plan, String prefix) {
-        return prefix
-                + CliFormat.count(plan.changesOf(Verb.ADD).size())
-                + " added, "
-                + CliFormat.count(plan.changesOf(Verb.CHANGE).size())
-                + " changed, "
-                + CliFormat.count(plan.changesOf(Verb.REMOVE).size())
-                + " removed.";
+        return "%s%s added, %s changed, %s removed."
+                .formatted(
+                        prefix,
+                        CliFormat.count(plan.changesOf(Verb.ADD).size()),
+                        CliFormat.count(plan.changesOf(Verb.CHANGE).size()),
+                        CliFormat.count(plan.changesOf(Verb.REMOVE).size()));
     }
 }

@@ -311,16 +311,16 @@ public final class ResourceCommandFactory {
 
         @Override
         void configure(CommandSpec command) {
+            String creationNote =
+                    kind == EditableResourceType.POLICY
+                            ? " With --retention, a policy that does not exist is made."
+                            : kind.type() == Resource.Type.LINK
+                                    ? " It need not be added first."
+                                    : "";
             describe(
                     command,
-                    "Change "
-                            + typeWithArticle()
-                            + ". Omitted options are unchanged; an empty value, '', clears one."
-                            + (kind == EditableResourceType.POLICY
-                                    ? " With --retention, a policy that does not exist is made."
-                                    : kind.type() == Resource.Type.LINK
-                                            ? " It need not be added first."
-                                            : ""),
+                    "Change %s. Omitted options are unchanged; an empty value, '', clears one.%s"
+                            .formatted(typeWithArticle(), creationNote),
                     kind.example());
             addFieldOptions(command, false);
             if (kind == EditableResourceType.CLIENT) {

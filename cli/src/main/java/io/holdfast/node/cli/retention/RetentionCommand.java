@@ -42,13 +42,9 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: holdfast retention show --pieces"})
 public final class RetentionCommand {
     static String describeRetention(PolicyResource policy) {
+        String orderNote = policy.drMayExpireFirst() ? " (may expire first)" : "";
         return policy.retention()
-                + policy.retentionDr()
-                        .map(dr ->
-                                ", at DR "
-                                        + dr
-                                        + (policy.drMayExpireFirst() ? " (may expire first)" : ""))
-                        .orElse("");
+                + policy.retentionDr().map(dr -> ", at DR " + dr + orderNote).orElse("");
     }
 
     /** Shows the policies, and whether each backup is kept or expires. */
@@ -210,16 +206,11 @@ public final class RetentionCommand {
                             .formatted(kept),
                     output);
             Saved<ResourceView> stored = cluster.put(changed);
-            output.printSaved(
-                    stored,
-                    "Policy "
-                            + policy
-                            + " keeps: "
-                            + kept
-                            + (wanted.forever()
-                                    ? ""
-                                    : ". What it no longer keeps expires in a week"
-                                            + " (undeleteSeconds in node.yml), unless it is changed back."));
+            String expiryNote =
+                    wanted.forever()
+                            ? ""
+                            : ". What it no longer keeps expires in a week (undeleteSeconds in node.yml), unless it is changed back.";
+            output.printSaved(stored, "Policy %s keeps: %s%s".formatted(policy, kept, expiryNote));
             return ExitCode.DONE;
         }
 

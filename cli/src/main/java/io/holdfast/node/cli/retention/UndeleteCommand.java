@@ -93,13 +93,13 @@ public final class UndeleteCommand extends ApiCommand {
                 output.note(undeleted.size() + " of " + ids.size() + " are undeleted.");
             }
         } while (!left.isEmpty());
+        String holdHint =
+                undeleted.stream().anyMatch(one -> one.who().equals("retention"))
+                        ? "Backups expired by retention are now on hold; see: holdfast hold list\n"
+                        : "";
         output.printSaved(
                 saved.with(undeleted),
-                "Undeleted:\n"
-                        + formatTable(undeleted, "WOULD HAVE ENDED")
-                        + (undeleted.stream().anyMatch(one -> one.who().equals("retention"))
-                                ? "Backups expired by retention are now on hold; see: holdfast hold list\n"
-                                : ""));
+                "Undeleted:\n" + formatTable(undeleted, "WOULD HAVE ENDED") + holdHint);
         return ExitCode.DONE;
     }
 

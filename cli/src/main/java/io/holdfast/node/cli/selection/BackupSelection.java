@@ -202,18 +202,16 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
                         .limit(MAX_COUNTED_MATCHES)
                         .toList();
         if (found.size() > 1) {
+            String orMore = found.size() == MAX_COUNTED_MATCHES ? " or more" : "";
+            String examples =
+                    found.stream()
+                            .limit(5)
+                            .map(p -> p.piece() + " of " + p.clientName())
+                            .collect(Collectors.joining(", "));
             throw CliException.usage(
-                    CliFormat.count(found.size())
-                            + (found.size() == MAX_COUNTED_MATCHES ? " or more" : "")
-                            + " backups begin with "
-                            + text
-                            + ".",
-                    "Use a longer prefix: "
-                            + found.stream()
-                                    .limit(5)
-                                    .map(p -> p.piece() + " of " + p.clientName())
-                                    .collect(Collectors.joining(", "))
-                            + ".");
+                    "%s%s backups begin with %s."
+                            .formatted(CliFormat.count(found.size()), orMore, text),
+                    "Use a longer prefix: %s.".formatted(examples));
         }
         return found.stream().findFirst();
     }
@@ -263,13 +261,11 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         choice.skipped().forEach((why, newer) -> remarks.add(describeSkipped(newer.piece(), why)));
         if (choice.backup().isEmpty()) {
             remarks.forEach(note);
+            String ofPath = path.isEmpty() ? "" : " of " + path;
+            String untilTime = at == null ? "" : " until " + CliFormat.time(Moment.of(until));
             throw CliException.failed(
-                    "Client "
-                            + name
-                            + (clean ? " has no clean backup" : " has no backup")
-                            + (path.isEmpty() ? "" : " of " + path)
-                            + (at == null ? "" : " until " + CliFormat.time(Moment.of(until)))
-                            + ".",
+                    "Client %s has no %s%s%s."
+                            .formatted(name, clean ? "clean backup" : "backup", ofPath, untilTime),
                     "See: holdfast backups --client " + name + ".");
         }
         BackupSelection chosen = choice.backup().get();

@@ -428,14 +428,14 @@ public final class ClusterClient implements AutoCloseable {
                     throw e;
                 }
                 if (!notified) {
+                    String waitReason =
+                            elects
+                                    ? "The active site is %s: it is electing a leader"
+                                            .formatted(e.mode())
+                                    : "No node that answers has the cluster state yet";
                     notices.accept(
-                            (elects
-                                            ? "The active site is %s: it is electing a leader"
-                                                    .formatted(e.mode())
-                                            : "No node that answers has the cluster state yet")
-                                    + ". Waiting for up to "
-                                    + ELECTION_TIMEOUT.toSeconds()
-                                    + " s (Ctrl-C to cancel).");
+                            "%s. Waiting for up to %s s (Ctrl-C to cancel)."
+                                    .formatted(waitReason, ELECTION_TIMEOUT.toSeconds()));
                 }
             }
             try {
@@ -497,16 +497,12 @@ public final class ClusterClient implements AutoCloseable {
             if (nodes.get(0).timedOut()) {
                 throw CliException.failed(formatNodes(nodes) + HUNG_MESSAGE, HUNG_ADVICE);
             }
+            String restAddresses =
+                    String.join(
+                            ", ",
+                            context.nodes(site).stream().map(n -> n.rest().toString()).toList());
             throw CliException.failed(
-                    "No node of site "
-                            + site.word()
-                            + " answers at "
-                            + String.join(
-                                    ", ",
-                                    context.nodes(site).stream()
-                                            .map(n -> n.rest().toString())
-                                            .toList())
-                            + ".",
+                    "No node of site %s answers at %s.".formatted(site.word(), restAddresses),
                     "Start it there: %s."
                             .formatted(NodeStartHint.startCommand(nodes.getFirst().node().id())));
         }
@@ -557,15 +553,14 @@ public final class ClusterClient implements AutoCloseable {
                         best.kind(), formatNodes(timedOut) + HUNG_MESSAGE, HUNG_ADVICE);
             }
             boolean distrusted = isHandshakeFailure(best);
+            String responds = distrusted ? "accepts operator " + context.operator() : "answers";
             throw ApiException.unavailable(
-                    "No node of cluster "
-                            + context.name()
-                            + (distrusted
-                                    ? " accepts operator " + context.operator() + " ("
-                                    : " answers (")
-                            + formatNodes(nodes)
-                            + "). "
-                            + best.getMessage(),
+                    "No node of cluster %s %s (%s). %s"
+                            .formatted(
+                                    context.name(),
+                                    responds,
+                                    formatNodes(nodes),
+                                    best.getMessage()),
                     distrusted
                             ? "If that operator was revoked, another one can issue new keys: holdfast operator add %s; or name another --context."
                                     .formatted(context.operator())

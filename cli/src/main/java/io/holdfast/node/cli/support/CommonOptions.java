@@ -48,11 +48,11 @@ public final class CommonOptions {
 
     /** Returns a first command to try with a new context. */
     public static String usageHint(Path file) {
-        return "Try it: "
-                + (file.equals(new CommonOptions().contextFile())
+        String exportPrefix =
+                file.equals(new CommonOptions().contextFile())
                         ? ""
-                        : "export HOLDFAST_CONTEXT=" + file + " ; ")
-                + "holdfast status";
+                        : "export HOLDFAST_CONTEXT=" + file + " ; ";
+        return "Try it: " + exportPrefix + "holdfast status";
     }
 
     boolean hasContext() {

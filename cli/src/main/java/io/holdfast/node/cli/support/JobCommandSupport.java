@@ -162,12 +162,13 @@ public final class JobCommandSupport {
         long began = lastContact;
         try (CommandOutput.Progress progress = output.progress()) {
             while (isAwaitingLevel(job, level) && away < OTHER_SITE_TIMEOUT_NANOS) {
+                String unreachableNote = job.safety().away() ? " (unreachable)" : "";
                 progress.show(
-                        "backup "
-                                + job.clientName()
-                                + "  complete, waiting for the other site"
-                                + (job.safety().away() ? " (unreachable)" : "")
-                                + CliFormat.rpoRiskSuffix(job.safety().rpoAtRisk()));
+                        "backup %s  complete, waiting for the other site%s%s"
+                                .formatted(
+                                        job.clientName(),
+                                        unreachableNote,
+                                        CliFormat.rpoRiskSuffix(job.safety().rpoAtRisk())));
                 long asked = System.nanoTime();
                 try {
                     sleepBeforePoll(began);
@@ -285,34 +286,32 @@ public final class JobCommandSupport {
                 "started",
                 CliFormat.time(job.started()) + Verbose.ifOn("  epoch " + job.epoch()));
         boolean backup = job.jobKind().writesBackup();
-        appendLine(
-                text,
-                "files",
-                CliFormat.count(p.files())
-                        + (p.filesUnchanged() == 0
-                                ? ""
-                                : backup
-                                        ? " (" + CliFormat.count(p.filesUnchanged()) + " unchanged)"
-                                        : ", and %s unchanged"
-                                                .formatted(CliFormat.count(p.filesUnchanged()))));
+        String unchangedNote =
+                p.filesUnchanged() == 0
+                        ? ""
+                        : backup
+                                ? " (" + CliFormat.count(p.filesUnchanged()) + " unchanged)"
+                                : ", and %s unchanged"
+                                        .formatted(CliFormat.count(p.filesUnchanged()));
+        appendLine(text, "files", CliFormat.count(p.files()) + unchangedNote);
         if (backup) {
+            String ratioNote =
+                    p.sourceBytes() <= p.bytesStored()
+                            ? ""
+                            : String.format(
+                                    Locale.ROOT,
+                                    " (%.1f %% of its size)",
+                                    100.0 * p.bytesStored() / p.sourceBytes());
             appendLine(
                     text,
                     "bytes",
-                    CliFormat.bytes(p.sourceBytes())
-                            + " backed up, "
-                            + CliFormat.bytes(p.bytesRead())
-                            + " read, "
-                            + CliFormat.bytes(p.bytesNew())
-                            + " new, "
-                            + CliFormat.bytes(p.bytesStored())
-                            + " stored"
-                            + (p.sourceBytes() <= p.bytesStored()
-                                    ? ""
-                                    : String.format(
-                                            Locale.ROOT,
-                                            " (%.1f %% of its size)",
-                                            100.0 * p.bytesStored() / p.sourceBytes())));
+                    "%s backed up, %s read, %s new, %s stored%s"
+                            .formatted(
+                                    CliFormat.bytes(p.sourceBytes()),
+                                    CliFormat.bytes(p.bytesRead()),
+                                    CliFormat.bytes(p.bytesNew()),
+                                    CliFormat.bytes(p.bytesStored()),
+                                    ratioNote));
         } else {
             appendLine(
                     text,
@@ -323,28 +322,21 @@ public final class JobCommandSupport {
                                     : job.state() == JobView.State.FAILED ? " read" : " restored"));
         }
         Long first = p.firstByteMillis();
-        appendLine(
-                text,
-                "time",
-                CliFormat.seconds(p.seconds())
-                        + (p.seconds() > 0.05
-                                ? ", "
-                                        + CliFormat.bytes(Math.round(p.bytesRead() / p.seconds()))
-                                        + "/s"
-                                : "")
-                        + (first == null || p.bytesRead() == 0
-                                ? ""
-                                : ", first byte after " + CliFormat.millis(first)));
+        String rateNote =
+                p.seconds() > 0.05
+                        ? ", " + CliFormat.bytes(Math.round(p.bytesRead() / p.seconds())) + "/s"
+                        : "";
+        String firstByteNote =
+                first == null || p.bytesRead() == 0
+                        ? ""
+                        : ", first byte after " + CliFormat.millis(first);
+        appendLine(text, "time", CliFormat.seconds(p.seconds()) + rateNote + firstByteNote);
         if (job.protection() != Protection.NOT_APPLICABLE) {
             Double seconds = job.protectedSeconds();
-            appendLine(
-                    text,
-                    "safety",
-                    job.protection()
-                            + (job.protection() == Protection.UNPROTECTED
-                                    ? ": not yet at a second site"
-                                    : "")
-                            + (seconds == null ? "" : " after " + CliFormat.seconds(seconds)));
+            String unprotectedNote =
+                    job.protection() == Protection.UNPROTECTED ? ": not yet at a second site" : "";
+            String delayNote = seconds == null ? "" : " after " + CliFormat.seconds(seconds);
+            appendLine(text, "safety", job.protection() + unprotectedNote + delayNote);
         }
         JobView.Safety safety = job.safety();
         if (Verbose.isOn() || safety.waitsFor() != null) {
@@ -384,17 +376,18 @@ public final class JobCommandSupport {
     }
 
     private static String title(JobView job) {
-        return capitalize(
-                        (isDryRun(job)
-                                        ? "dry run of a "
-                                        : "full".equals(job.level()) ? "full " : "")
-                                + job.kind())
-                + (job.jobKind() == JobKind.RESTORE ? " to " : " of ")
-                + job.clientName()
-                + ": "
-                + job.state()
-                + (job.warnings() > 0 ? ", " + Counts.of(job.warnings(), "warning") : "")
-                + greenSuffix(job);
+        String qualifier =
+                isDryRun(job) ? "dry run of a " : "full".equals(job.level()) ? "full " : "";
+        String preposition = job.jobKind() == JobKind.RESTORE ? "to" : "of";
+        String warningsNote = job.warnings() > 0 ? ", " + Counts.of(job.warnings(), "warning") : "";
+        return "%s %s %s: %s%s%s"
+                .formatted(
+                        capitalize(qualifier + job.kind()),
+                        preposition,
+                        job.clientName(),
+                        job.state(),
+                        warningsNote,
+                        greenSuffix(job));
     }
 
     /** Returns a suffix such as {@code , green (dr-log)} or {@code , waiting for the other site}; empty if neither applies. */

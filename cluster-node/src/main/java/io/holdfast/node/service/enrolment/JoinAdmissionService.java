@@ -299,21 +299,14 @@ public final class JoinAdmissionService implements JoinHandler {
                     CONNECT_TIMEOUT_MILLIS);
             return Optional.empty();
         } catch (IOException e) {
+            String cause =
+                    e instanceof UnknownHostException
+                            ? "it cannot resolve that name"
+                            : e.getMessage();
+            String addressOption = standIn ? " --dr-address HOST:PORT" : " --address HOST:PORT";
             return Optional.of(
-                    "Node "
-                            + self.node()
-                            + " does not reach it at "
-                            + address
-                            + " ("
-                            + (e instanceof UnknownHostException
-                                    ? "it cannot resolve that name"
-                                    : e.getMessage())
-                            + "), so there will be no backup. Open that port, or correct the address: holdfast client set "
-                            + client.name()
-                                    .concat(
-                                            standIn
-                                                    ? " --dr-address HOST:PORT"
-                                                    : " --address HOST:PORT"));
+                    "Node %s does not reach it at %s (%s), so there will be no backup. Open that port, or correct the address: holdfast client set %s"
+                            .formatted(self.node(), address, cause, client.name() + addressOption));
         }
     }
 

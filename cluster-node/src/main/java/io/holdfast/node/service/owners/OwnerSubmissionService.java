@@ -155,16 +155,7 @@ final class OwnerSubmissionService {
                         ? ""
                         : channelFor(state, to)
                                 .flatMap(alert -> AlertResource.of(alert).allowing(to))
-                                .orElseThrow(() ->
-                                        ApiException.usage(
-                                                "Messages cannot go to that address",
-                                                allowedDestinations(state).isEmpty()
-                                                        ? "The backup team has not set up messages to owners; leave it empty"
-                                                        : "Name one at: "
-                                                                + String.join(
-                                                                        ", ",
-                                                                        allowedDestinations(
-                                                                                state))));
+                                .orElseThrow(() -> destinationRefusal(state));
         boolean isUrl = place.endsWith("/");
         // Only a new address resets the time, which triggers a greeting. An unchanged address keeps
         // its unsent notifications.
@@ -207,5 +198,14 @@ final class OwnerSubmissionService {
                 .flatMap(alert -> AlertResource.of(alert).ownersAt().stream())
                 .distinct()
                 .toList();
+    }
+
+    private static ApiException destinationRefusal(ClusterState state) {
+        List<String> allowed = allowedDestinations(state);
+        return ApiException.usage(
+                "Messages cannot go to that address",
+                allowed.isEmpty()
+                        ? "The backup team has not set up messages to owners; leave it empty"
+                        : "Name one at: " + String.join(", ", allowed));
     }
 }

@@ -99,16 +99,12 @@ public final class PendingDomainMoves {
         if (clients.isEmpty()) {
             return Stream.empty();
         }
+        String affected =
+                clients.size() == 1 ? "client " + clients.getFirst() : clients.size() + " clients";
+        String message =
+                "Backups of %s are stopped until DR has their new keys. Bring DR back, or accept the risk"
+                        .formatted(affected);
         return Stream.of(
-                new Fact.Stated(
-                        new Need(
-                                "key-waits",
-                                "site dr",
-                                "Backups of "
-                                        + (clients.size() == 1
-                                                ? "client " + clients.getFirst()
-                                                : clients.size() + " clients")
-                                        + " are stopped until DR has their new keys. Bring DR back, or accept the risk",
-                                "holdfast key release")));
+                new Fact.Stated(new Need("key-waits", "site dr", message, "holdfast key release")));
     }
 }

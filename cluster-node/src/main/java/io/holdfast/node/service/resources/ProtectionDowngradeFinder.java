@@ -46,14 +46,10 @@ public final class ProtectionDowngradeFinder {
                             clients.computeIfAbsent(what, _ -> new ArrayList<>()).add(now.name()));
         }
         List<String> lines = new ArrayList<>();
-        clients.forEach((what, names) ->
-                lines.add(
-                        "Client "
-                                + names.getFirst()
-                                + (names.size() > 1 ? " and " + (names.size() - 1) + " more" : "")
-                                + ": "
-                                + what
-                                + "."));
+        clients.forEach((what, names) -> {
+            String moreNote = names.size() > 1 ? " and " + (names.size() - 1) + " more" : "";
+            lines.add("Client %s%s: %s.".formatted(names.getFirst(), moreNote, what));
+        });
         Set<String> unserved = unservedAddresses(after);
         unserved.removeAll(unservedAddresses(before));
         lines.addAll(unserved);

@@ -150,13 +150,11 @@ public final class LeaderRouter {
 
     private ApiException cannotServe() {
         boolean active = siteDriver.role().equals("ACTIVE");
+        String leaderNote = active ? ", and no leader is known" : "";
         return new ApiException(
                 active ? ApiException.Kind.UNAVAILABLE : ApiException.Kind.REFUSED,
-                "Refused at node "
-                        + nodeId
-                        + ": its site is "
-                        + siteDriver.role()
-                        + (active ? ", and no leader is known" : ""),
+                "Refused at node %s: its site is %s%s"
+                        .formatted(nodeId, siteDriver.role(), leaderNote),
                 active
                         ? "Try again when a leader is elected; see: holdfast status"
                         : "Send it to a node of site " + siteDriver.epoch().site().word(),

@@ -77,18 +77,16 @@ record AlertMessage(
     @Override
     public String subject() {
         List<AlertLine> about = newProblems.isEmpty() ? resolved : newProblems;
-        return "[Holdfast "
-                + cluster
-                + "] "
-                + (reminder ? "Still open: " : "")
-                + (isAllClear()
+        String moreNote = about.size() > 1 ? ", and " + (about.size() - 1) + " more" : "";
+        String headline =
+                isAllClear()
                         ? "All problems are resolved"
-                        : severity().toUpperCase(Locale.ROOT)
-                                + " "
-                                + LogSanitizer.of(about.getFirst().key(), 80)
-                                + (about.size() > 1
-                                        ? ", and " + (about.size() - 1) + " more"
-                                        : ""));
+                        : "%s %s%s"
+                                .formatted(
+                                        severity().toUpperCase(Locale.ROOT),
+                                        LogSanitizer.of(about.getFirst().key(), 80),
+                                        moreNote);
+        return "[Holdfast %s] %s%s".formatted(cluster, reminder ? "Still open: " : "", headline);
     }
 
     @Override

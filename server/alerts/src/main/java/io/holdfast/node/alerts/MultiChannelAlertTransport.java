@@ -215,12 +215,11 @@ final class MultiChannelAlertTransport implements AlertTransport {
             Thread.currentThread().interrupt();
             throw new IOException("the node is stopping");
         } catch (ExecutionException e) {
-            throw new IOException(
-                    target
-                            + ": "
-                            + (secret.isEmpty()
-                                    ? describeFailure(e)
-                                    : describeFailure(e).replace(secret, "...")));
+            String redactedFailure =
+                    secret.isEmpty()
+                            ? describeFailure(e)
+                            : describeFailure(e).replace(secret, "...");
+            throw new IOException(target + ": " + redactedFailure);
         } finally {
             task.cancel(true); // an interrupt closes the socket of a virtual thread
         }

@@ -47,11 +47,10 @@ public record OwnerMessage(UUID id, String cluster, String person, String portal
 
     @Override
     public String subject() {
-        return "[Backups at "
-                + cluster
-                + "] "
-                + LogSanitizer.of(visibleLines().getFirst().text(), 120)
-                + (news.size() > 1 ? " And " + (news.size() - 1) + " more" : "");
+        String moreNote = news.size() > 1 ? " And " + (news.size() - 1) + " more" : "";
+        return "[Backups at %s] %s%s"
+                .formatted(
+                        cluster, LogSanitizer.of(visibleLines().getFirst().text(), 120), moreNote);
     }
 
     @Override

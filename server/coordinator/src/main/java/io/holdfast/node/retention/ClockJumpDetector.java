@@ -102,14 +102,12 @@ public final class ClockJumpDetector implements AutoCloseable {
     private synchronized void save() {
         long pause = remainingPause().toMillis();
         String line =
-                bootId
-                        + " "
-                        + lastReading.wallMillis()
-                        + " "
-                        + lastReading.uptimeMillis()
-                        + " "
-                        + pause
-                        + "\n";
+                "%s %s %s %s\n"
+                        .formatted(
+                                bootId,
+                                lastReading.wallMillis(),
+                                lastReading.uptimeMillis(),
+                                pause);
         try {
             DurableFile.write(file, line.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {

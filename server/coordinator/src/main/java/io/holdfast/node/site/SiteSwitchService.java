@@ -386,16 +386,17 @@ public final class SiteSwitchService {
     }
 
     private String barrierTimeoutMessage(RunningSiteSwitch command) {
-        return "the other site did not catch up within "
-                + command.timeouts.barrier().toSeconds()
-                + " s; the switchover is rolled back, and epoch "
-                + command.fromEpoch
-                + " continues"
-                + (command.checkpointedJobs.isEmpty()
+        String checkpointNote =
+                command.checkpointedJobs.isEmpty()
                         ? ""
                         : ", with a new job for each that was checkpointed (%s)"
-                                .formatted(command.checkpointedJobs.size()))
-                + ". Repair the WAN link, or wait for replication to finish, then run switchover again; --barrier waits longer."
+                                .formatted(command.checkpointedJobs.size());
+        return "the other site did not catch up within %s s; the switchover is rolled back, and epoch %s continues%s."
+                        .formatted(
+                                command.timeouts.barrier().toSeconds(),
+                                command.fromEpoch,
+                                checkpointNote)
+                + " Repair the WAN link, or wait for replication to finish, then run switchover again; --barrier waits longer."
                 + SwitchoverDrain.describeBacklog(stateStore.state());
     }
 

@@ -193,18 +193,15 @@ public final class SwitchoverDrain {
             StateQueries queries = stateStore.queries();
             return open.stream()
                             .map(j ->
-                                    j.kind()
-                                            + " job "
-                                            + j.id()
-                                            + " of client "
-                                            + queries.clientName(j.client())
-                                            + " did not stop within "
-                                            + SwitchoverTimeouts.STOP_TIMEOUT.toSeconds()
-                                            + " s: its agent "
-                                            + services.agentOf(j)
-                                            + " "
-                                            + responsesByJob.getOrDefault(
-                                                    j.id(), "does not answer"))
+                                    "%s job %s of client %s did not stop within %s s: its agent %s %s"
+                                            .formatted(
+                                                    j.kind(),
+                                                    j.id(),
+                                                    queries.clientName(j.client()),
+                                                    SwitchoverTimeouts.STOP_TIMEOUT.toSeconds(),
+                                                    services.agentOf(j),
+                                                    responsesByJob.getOrDefault(
+                                                            j.id(), "does not answer")))
                             .collect(Collectors.joining("; "))
                     + ". The switchover is rolled back. Repair the agent or cancel the job, then run switchover again";
         }
@@ -245,11 +242,11 @@ public final class SwitchoverDrain {
                 .sorted(Comparator.comparingLong(client -> -client.getValue().getSum()))
                 .limit(MAX_NAMED_CLIENTS)
                 .map(client ->
-                        client.getValue().getCount()
-                                + " of client "
-                                + client.getKey()
-                                + ", "
-                                + Sizes.of(client.getValue().getSum()))
+                        "%s of client %s, %s"
+                                .formatted(
+                                        client.getValue().getCount(),
+                                        client.getKey(),
+                                        Sizes.of(client.getValue().getSum())))
                 .collect(Collectors.joining("; "));
     }
 

@@ -97,15 +97,11 @@ public record TopologyManager(
             requireHosts(current, site, hosts);
             commitMbr(current.withSite(site, nodes), true, operator, "added site " + site.word());
         } else if (!current.nodes(site).equals(nodes) || hasJoined(nodes)) {
+            String currentHosts =
+                    String.join(", ", current.nodes(site).stream().map(NodeAddress::host).toList());
             throw ApiException.refused(
-                    "Cluster "
-                            + current.name()
-                            + " has site "
-                            + site.word()
-                            + " already, at "
-                            + String.join(
-                                    ", ",
-                                    current.nodes(site).stream().map(NodeAddress::host).toList()),
+                    "Cluster %s has site %s already, at %s"
+                            .formatted(current.name(), site.word(), currentHosts),
                     "To put it elsewhere, first: holdfast site remove " + site.word());
         }
         awaitPropagation(
@@ -216,12 +212,10 @@ public record TopologyManager(
     private void requireHosts(Mbr current, Site site, List<String> hosts) {
         int wanted = site == Site.WITNESS ? 1 : current.nodes(Site.LOCAL).size();
         if (hosts.size() != wanted || Set.copyOf(hosts).size() != wanted) {
+            String hostCount = wanted == 1 ? "one host" : wanted + " different hosts";
+            String likeLocalNote = site == Site.DR ? ", as site local has" : "";
             throw ApiException.usage(
-                    "Site "
-                            + site.word()
-                            + " needs "
-                            + (wanted == 1 ? "one host" : wanted + " different hosts")
-                            + (site == Site.DR ? ", as site local has" : ""),
+                    "Site %s needs %s%s".formatted(site.word(), hostCount, likeLocalNote),
                     "See: holdfast site add --help");
         }
         List<DeviceResource> devices = stateStore.queries().devices();
@@ -327,12 +321,11 @@ public record TopologyManager(
             }
             if (System.nanoTime() - began > PROPAGATION_TIMEOUT.toNanos()
                     || Thread.currentThread().isInterrupted()) {
+                String laggingNote =
+                        lagging.isEmpty() ? "" : "; of the nodes, " + describeLagging(lagging);
                 throw ApiErrors.unknown(
-                        progressMessage
-                                + ", and the change is not complete"
-                                + (lagging.isEmpty()
-                                        ? ""
-                                        : "; of the nodes, " + describeLagging(lagging)),
+                        "%s, and the change is not complete%s"
+                                .formatted(progressMessage, laggingNote),
                         "Run the same command again; see: holdfast node list");
             }
             LockSupport.parkNanos(SiteStateMachineDriver.POLL_INTERVAL.toNanos());

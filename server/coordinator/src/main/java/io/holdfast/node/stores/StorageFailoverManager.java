@@ -291,11 +291,11 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
         return rows.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
-                        rows.size()
-                                + " of "
-                                + expected.size()
-                                + " backups: "
-                                + ReplicationWaitRules.describeClients(rows));
+                        "%s of %s backups: %s"
+                                .formatted(
+                                        rows.size(),
+                                        expected.size(),
+                                        ReplicationWaitRules.describeClients(rows)));
     }
 
     private static List<ChunkId> headers(List<CatalogRow> rows) {

@@ -53,11 +53,9 @@ public final class SystemCommand {
         Result result = run(command);
         if (!result.succeeded()) {
             throw new IOException(
-                    String.join(" ", command)
-                            + ": exit "
-                            + result.exitCode()
-                            + ": "
-                            + result.output());
+                    "%s: exit %s: %s"
+                            .formatted(
+                                    String.join(" ", command), result.exitCode(), result.output()));
         }
         return result.output();
     }

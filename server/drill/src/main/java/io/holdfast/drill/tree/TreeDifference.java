@@ -41,12 +41,11 @@ public record TreeDifference(String path, Kind kind, String expected, String act
 
     @Override
     public String toString() {
-        return path
-                + ": "
-                + kind.name().toLowerCase(java.util.Locale.ROOT).replace('_', ' ')
-                + ", expected "
-                + expected
-                + ", found "
-                + actual;
+        return "%s: %s, expected %s, found %s"
+                .formatted(
+                        path,
+                        kind.name().toLowerCase(java.util.Locale.ROOT).replace('_', ' '),
+                        expected,
+                        actual);
     }
 }

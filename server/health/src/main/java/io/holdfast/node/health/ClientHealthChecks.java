@@ -52,15 +52,16 @@ final class ClientHealthChecks {
                         .map(began ->
                                 "was skipped: the one started at %s is still running"
                                         .formatted(formatTime(began)));
+        String outcome = f.run().map(Run::summary).or(() -> before).orElse("was missed");
         return Optional.of(
                 new Need(
                         f.run().isEmpty() ? "missed-backup" : "failed-backup",
                         "client " + f.client(),
-                        noGoodBackupMessage(f.client(), f.goodMicros())
-                                + ": the backup scheduled for "
-                                + formatTime(f.dueMicros())
-                                + " "
-                                + f.run().map(Run::summary).or(() -> before).orElse("was missed"),
+                        "%s: the backup scheduled for %s %s"
+                                .formatted(
+                                        noGoodBackupMessage(f.client(), f.goodMicros()),
+                                        formatTime(f.dueMicros()),
+                                        outcome),
                         f.openMicros().isPresent()
                                 ? "holdfast jobs"
                                 : f.run()
@@ -108,11 +109,11 @@ final class ClientHealthChecks {
         return new Need(
                 "failed-backup",
                 "client " + f.client(),
-                noGoodBackupMessage(f.client(), f.goodMicros())
-                        + ": the backup of "
-                        + formatTime(f.beganMicros())
-                        + " "
-                        + f.run().summary(),
+                "%s: the backup of %s %s"
+                        .formatted(
+                                noGoodBackupMessage(f.client(), f.goodMicros()),
+                                formatTime(f.beganMicros()),
+                                f.run().summary()),
                 "holdfast jobs " + f.run().job(),
                 f.run().reason().word());
     }
@@ -139,21 +140,21 @@ final class ClientHealthChecks {
     }
 
     static Need rpoMissed(Fact.Rpo f) {
+        String tooSlowNote =
+                f.tooSlow()
+                        ? ". Its backups take %s, so the RPO cannot be met: raise it, or back up less"
+                                .formatted(formatDuration(Micros.of(f.backupDuration())))
+                        : "";
         return new Need(
                 "rpo",
                 "client " + f.client(),
-                "Client "
-                        + f.client()
-                        + " would lose "
-                        + formatDuration(f.exposureMicros())
-                        + " of changes; the policy of group "
-                        + f.group()
-                        + " allows "
-                        + TimeSpan.of(f.target())
-                        + (f.tooSlow()
-                                ? ". Its backups take %s, so the RPO cannot be met: raise it, or back up less"
-                                        .formatted(formatDuration(Micros.of(f.backupDuration())))
-                                : ""),
+                "Client %s would lose %s of changes; the policy of group %s allows %s%s"
+                        .formatted(
+                                f.client(),
+                                formatDuration(f.exposureMicros()),
+                                f.group(),
+                                TimeSpan.of(f.target()),
+                                tooSlowNote),
                 "holdfast jobs --client " + f.client());
     }
 

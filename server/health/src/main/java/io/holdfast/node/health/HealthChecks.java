@@ -407,11 +407,8 @@ public final class HealthChecks {
         return new Need(
                 "waits",
                 "site " + site,
-                "Site "
-                        + site
-                        + " accepts no writes yet: it waits to hear from "
-                        + String.join(" or ", f.others())
-                        + " that the other site has not taken over. Start one of them; only when that site is lost, continue alone",
+                "Site %s accepts no writes yet: it waits to hear from %s that the other site has not taken over. Start one of them; only when that site is lost, continue alone"
+                        .formatted(site, String.join(" or ", f.others())),
                 "holdfast failover --site " + site);
     }
 
@@ -420,54 +417,46 @@ public final class HealthChecks {
             return Optional.empty();
         }
         String site = f.active().word();
+        String automaticNote =
+                f.automatic()
+                        ? " (this happens automatically once the witness confirms the loss)"
+                        : "";
         return Optional.of(
                 new Need(
                         "active-silent",
                         "site " + site,
-                        "Site "
-                                + site
-                                + ", which is active, has not answered since "
-                                + formatTime(f.sinceMicros())
-                                + ": its state is unknown, and backups may have stopped. Start it again; if it is lost, take over"
-                                + (f.automatic()
-                                        ? " (this happens automatically once the witness confirms the loss)"
-                                        : ""),
+                        "Site %s, which is active, has not answered since %s: its state is unknown, and backups may have stopped. Start it again; if it is lost, take over%s"
+                                .formatted(site, formatTime(f.sinceMicros()), automaticNote),
                         "holdfast failover"));
     }
 
     private static Need siteLeaving(Fact.Leaving f) {
         String site = f.site().word();
+        String ownSiteNote =
+                f.own() ? ", or has been: this node does not know the cluster's state" : "";
         return new Need(
                 "site-leaves",
                 "site " + site,
-                "Site "
-                        + site
-                        + " is being removed"
-                        + (f.own()
-                                ? ", or has been: this node does not know the cluster's state"
-                                : ""),
+                "Site %s is being removed%s".formatted(site, ownSiteNote),
                 "holdfast site remove " + site);
     }
 
     private static Need rpoAtRisk(Fact.AtRisk f) {
+        String refusalNote = f.refusesWrites() ? "; ack policy protection: writes are refused" : "";
+        String silenceNote =
+                f.silent().map(s -> "; no node of site " + s.word() + " answers").orElse("");
         return new Need(
                 "rpo-at-risk",
                 "replication",
-                "RPO AT RISK since "
-                        + formatTime(f.sinceMicros())
-                        + ": replication is "
-                        + f.replication()
-                        + ", "
-                        + Counts.of(f.changes(), "change")
-                        + " and "
-                        + Counts.of(f.pieces(), "backup")
-                        + " with "
-                        + Sizes.of(f.bytes())
-                        + " are at one site only"
-                        + (f.refusesWrites() ? "; ack policy protection: writes are refused" : "")
-                        + f.silent()
-                                .map(s -> "; no node of site " + s.word() + " answers")
-                                .orElse(""),
+                "RPO AT RISK since %s: replication is %s, %s and %s with %s are at one site only%s%s"
+                        .formatted(
+                                formatTime(f.sinceMicros()),
+                                f.replication(),
+                                Counts.of(f.changes(), "change"),
+                                Counts.of(f.pieces(), "backup"),
+                                Sizes.of(f.bytes()),
+                                refusalNote,
+                                silenceNote),
                 f.refusesWrites()
                         ? "holdfast ack-policy availability"
                         : f.silent().isPresent()
@@ -480,19 +469,14 @@ public final class HealthChecks {
         if (nowMicros - f.lastSeenMicros() < Micros.of(OUTAGE_GRACE)) {
             return Optional.empty();
         }
+        String sinceWhen =
+                f.lastSeenMicros() == 0 ? "yet" : "since " + formatTime(f.lastSeenMicros());
         return Optional.of(
                 new Need(
                         "no-answer",
                         "node " + f.node(),
-                        "Node "
-                                + f.node()
-                                + " of site "
-                                + f.site().word()
-                                + (f.lastSeenMicros() == 0
-                                        ? " has not answered yet"
-                                        : " has not answered since "
-                                                + formatTime(f.lastSeenMicros()))
-                                + "; start it there",
+                        "Node %s of site %s has not answered %s; start it there"
+                                .formatted(f.node(), f.site().word(), sinceWhen),
                         NodeStartHint.startCommand(f.node())));
     }
 
@@ -522,20 +506,21 @@ public final class HealthChecks {
         if (nowMicros - f.endedMicros() < Micros.of(MAX_REPLICATION_LAG)) {
             return Optional.empty();
         }
+        String advice =
+                f.awaited()
+                        ? ". If that client is compromised, revoke it to stop waiting for them"
+                        : ", which was revoked: replication does not wait for them. Expire them to discard them; those that are not listed: holdfast expire --client "
+                                + f.client();
         return Optional.of(
                 new Need(
                         "not-shipped",
                         "replication",
-                        "RPO AT RISK since "
-                                + formatTime(f.endedMicros())
-                                + ": "
-                                + Counts.of(f.pieces(), "backup has", "backups have")
-                                + " not reached the other site, though its nodes answer; the oldest is of client "
-                                + f.client()
-                                + (f.awaited()
-                                        ? ". If that client is compromised, revoke it to stop waiting for them"
-                                        : ", which was revoked: replication does not wait for them. Expire them to discard them; those that are not listed: holdfast expire --client "
-                                                + f.client()),
+                        "RPO AT RISK since %s: %s not reached the other site, though its nodes answer; the oldest is of client %s%s"
+                                .formatted(
+                                        formatTime(f.endedMicros()),
+                                        Counts.of(f.pieces(), "backup has", "backups have"),
+                                        f.client(),
+                                        advice),
                         "holdfast storage list"));
     }
 
@@ -573,19 +558,19 @@ public final class HealthChecks {
     private static Need certificateExpiring(
             HostHealthReport.ExpiringCertificate certificate, long nowMicros) {
         boolean ofAgent = certificate.identity().startsWith("agent/");
+        String verb = certificate.untilMicros() <= nowMicros ? "expired" : "expires";
+        String problem =
+                certificate.problem().isEmpty() ? "renewal is late" : certificate.problem();
+        String renewalNote = ofAgent ? ": " + problem : "";
         return new Need(
                 "certificate",
                 certificate.identity(),
-                "The certificate of "
-                        + certificate.name()
-                        + (certificate.untilMicros() <= nowMicros ? " expired at " : " expires at ")
-                        + formatTime(certificate.untilMicros())
-                        + (ofAgent
-                                ? ": "
-                                        + (certificate.problem().isEmpty()
-                                                ? "renewal is late"
-                                                : certificate.problem())
-                                : ""),
+                "The certificate of %s %s at %s%s"
+                        .formatted(
+                                certificate.name(),
+                                verb,
+                                formatTime(certificate.untilMicros()),
+                                renewalNote),
                 ofAgent ? "holdfast certificates" : "holdfast certificates renew");
     }
 
@@ -593,21 +578,18 @@ public final class HealthChecks {
         if (nowMicros - f.sinceMicros() < Micros.of(MAX_DELETION_DELAY)) {
             return Optional.empty();
         }
+        String clientsNote =
+                f.clients().isEmpty() ? "" : ", of client " + String.join(", ", f.clients());
         return Optional.of(
                 new Need(
                         "deletion-waits",
                         "storage " + f.storage(),
-                        "Storage "
-                                + f.storage()
-                                + " at site "
-                                + f.site().word()
-                                + " has deleted nothing since "
-                                + formatTime(f.sinceMicros())
-                                + ": it waits for jobs that began before"
-                                + (f.clients().isEmpty()
-                                        ? ""
-                                        : ", of client " + String.join(", ", f.clients()))
-                                + ". Cancel any that are stuck",
+                        "Storage %s at site %s has deleted nothing since %s: it waits for jobs that began before%s. Cancel any that are stuck"
+                                .formatted(
+                                        f.storage(),
+                                        f.site().word(),
+                                        formatTime(f.sinceMicros()),
+                                        clientsNote),
                         "holdfast jobs"));
     }
 

@@ -29,18 +29,16 @@ final class NodeHealthChecks {
     static Need portFlooded(Fact.Flooded f) {
         String port = f.flood().port() + " of node " + f.node();
         String who = f.flood().who();
+        String culprit =
+                who.isEmpty()
+                        ? f.client().map(c -> ", the address of client " + c).orElse("")
+                        : ", by " + who;
         return new Need(
                 "flood",
                 "port " + port,
-                "Port "
-                        + port
-                        + " is flooded, or was in the last minutes, from "
-                        + f.flood().from()
-                        + (who.isEmpty()
-                                ? f.client().map(c -> ", the address of client " + c).orElse("")
-                                : ", by " + who)
-                        + ". That address is throttled, and others may be delayed. Block"
-                        + " it at the firewall, and revoke the client if it is compromised",
+                "Port %s is flooded, or was in the last minutes, from %s%s. That address is throttled, and others may be delayed."
+                                .formatted(port, f.flood().from(), culprit)
+                        + " Block it at the firewall, and revoke the client if it is compromised",
                 "holdfast certificates");
     }
 

@@ -43,19 +43,19 @@ public final class PoolHealthChecks {
         String rejoin =
                 "stop it, move the contents of its data/store away, and start it; it then prints the command for a new store";
         return switch (member.state()) {
-            case WAITING ->
-                    memberProblem(
-                            node,
-                            away
-                                    + device.rebuildAfter()
-                                            .map(after ->
-                                                    "will be rebuilt on the others from "
-                                                            + member.since().plus(after))
-                                            .orElse("is not rebuilt automatically")
-                                    + ". To begin now: "
-                                    + remove
-                                    + ". To keep it, start it",
-                            NodeStartHint.startCommand(node));
+            case WAITING -> {
+                String rebuildPlan =
+                        device.rebuildAfter()
+                                .map(after ->
+                                        "will be rebuilt on the others from "
+                                                + member.since().plus(after))
+                                .orElse("is not rebuilt automatically");
+                yield memberProblem(
+                        node,
+                        "%s%s. To begin now: %s. To keep it, start it"
+                                .formatted(away, rebuildPlan, remove),
+                        NodeStartHint.startCommand(node));
+            }
             case BLOCKED ->
                     memberProblem(
                             node,

@@ -385,12 +385,12 @@ public final class GroupRestorer implements Runnable {
 
     private void auditOutcome(GroupRestore job) {
         String detail =
-                (job.dryRun() ? "dry run " : "job ")
-                        + job.id()
-                        + " is "
-                        + job.state()
-                        + ": "
-                        + job.summary();
+                "%s %s is %s: %s"
+                        .formatted(
+                                job.dryRun() ? "dry run" : "job",
+                                job.id(),
+                                job.state(),
+                                job.summary());
         LOG.info("Group restore to {}: {}", LogSanitizer.of(job.to()), detail);
         audit.note(
                 new Deed(

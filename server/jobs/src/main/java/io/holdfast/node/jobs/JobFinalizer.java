@@ -303,12 +303,13 @@ final class JobFinalizer {
 
     /** Returns the agent's message. For a failed restore, adds a hint if only one site keeps the backup. */
     private String failureMessage(JobRecord job, Outcome outcome) {
+        if (job.isBackup() || outcome.getState() == Outcome.State.CANCELLED) {
+            return outcome.getMessage();
+        }
         return outcome.getMessage()
-                + (job.isBackup() || outcome.getState() == Outcome.State.CANCELLED
-                        ? ""
-                        : JobPlanner.pieceOf(job.job())
-                                .map(p -> JobPlanner.singleSiteHint(stateStore.queries(), p))
-                                .orElse(""));
+                + JobPlanner.pieceOf(job.job())
+                        .map(p -> JobPlanner.singleSiteHint(stateStore.queries(), p))
+                        .orElse("");
     }
 
     /** Thrown when the storage does not confirm an agent's report. */

@@ -369,13 +369,9 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
 
     String warningMessage(JobRecord job, ClientResource client) {
         String location = Source.place(JobPlanner.input(job));
-        String acceptCommand =
-                "holdfast backup "
-                        + client.name()
-                        + (location.equals(client.sourcePath())
-                                ? ""
-                                : " --source " + shellQuote(location))
-                        + " --full";
+        String sourceOption =
+                location.equals(client.sourcePath()) ? "" : " --source " + shellQuote(location);
+        String acceptCommand = "holdfast backup %s --full".formatted(client.name() + sourceOption);
         return switch (kind) {
             case GONE -> {
                 if (Source.isNamed(source)) {

@@ -210,20 +210,7 @@ public final class NamedSourcePlanner {
                     source.map(_ ->
                                     "Name a target that begins with %s://, or a folder for its files"
                                             .formatted(restoreMethodFor(method)))
-                            .or(() ->
-                                    namedSources(row)
-                                            .filter(one ->
-                                                    Source.parse(one)
-                                                            .method()
-                                                            .equals(target.method()))
-                                            .findFirst()
-                                            .map(one ->
-                                                    "Name one of its sources, as in: "
-                                                            + restoreCommand(row, one)
-                                                            + " --target "
-                                                            + MissingSourceDetector.shellQuote(
-                                                                    target.toString())))
-                            .orElse("Name a folder as the target"));
+                            .orElseGet(() -> adviseSourceOrFolder(row, target)));
         }
         if (!include.isEmpty()) {
             throw ApiException.usage(
@@ -344,5 +331,17 @@ public final class NamedSourcePlanner {
         return (include.isEmpty() ? Stream.of(output.param("from").orElse("")) : include.stream())
                 .map(path -> root + "/" + path)
                 .anyMatch(path -> ClientResource.overlap(path, folder));
+    }
+
+    private static String adviseSourceOrFolder(CatalogRecord row, Source target) {
+        return namedSources(row)
+                .filter(one -> Source.parse(one).method().equals(target.method()))
+                .findFirst()
+                .map(one ->
+                        "Name one of its sources, as in: %s --target %s"
+                                .formatted(
+                                        restoreCommand(row, one),
+                                        MissingSourceDetector.shellQuote(target.toString())))
+                .orElse("Name a folder as the target");
     }
 }

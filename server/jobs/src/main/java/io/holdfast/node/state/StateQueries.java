@@ -495,16 +495,15 @@ public final class StateQueries {
         if (site != Site.DR || !lacksStandIn(view) || isSurvivor(client)) {
             return Optional.empty();
         }
+        String obstacle =
+                canBeSurvivor(client)
+                        ? "waits until its own agent at " + view.address() + " answers DR"
+                        : view.retired()
+                                ? "is retired"
+                                : "its group " + view.group() + " allows stand-ins only";
         return Optional.of(
-                "SUSPENDED_IN_DR: client "
-                        + view.name()
-                        + " has no DR address, and "
-                        + (canBeSurvivor(client)
-                                ? "waits until its own agent at " + view.address() + " answers DR"
-                                : view.retired()
-                                        ? "is retired"
-                                        : "its group " + view.group() + " allows stand-ins only")
-                        + "; its backups can be restored onto other clients");
+                "SUSPENDED_IN_DR: client %s has no DR address, and %s; its backups can be restored onto other clients"
+                        .formatted(view.name(), obstacle));
     }
 
     /** The command that records who is suspended, and who is a survivor, while {@code site} is active. */

@@ -231,17 +231,18 @@ public final class WriteAckWaiter {
     private ApiException unknownOutcome(boolean isLeader, long waitedMillis) {
         addCount(Outcome.UNKNOWN, 1);
         ClusterState state = leader.state();
+        String caveat =
+                isLeader
+                        ? ", but site %s has not acknowledged it in %s ms (replication is %s, ack policy %s)"
+                                .formatted(
+                                        state.epoch().site().peer().word(),
+                                        waitedMillis,
+                                        leader.replication(),
+                                        state.ackPolicy().word())
+                        : ", but this node is no longer the leader: it is unknown whether it is PROTECTED";
         return new ApiException(
                 ApiException.Kind.UNKNOWN,
-                "Saved at this site"
-                        + (isLeader
-                                ? ", but site %s has not acknowledged it in %s ms (replication is %s, ack policy %s)"
-                                        .formatted(
-                                                state.epoch().site().peer().word(),
-                                                waitedMillis,
-                                                leader.replication(),
-                                                state.ackPolicy().word())
-                                : ", but this node is no longer the leader: it is unknown whether it is PROTECTED"),
+                "Saved at this site" + caveat,
                 "It may be lost with the active site. Check the result before you repeat it; see: holdfast status",
                 state.epoch().toString(),
                 null,

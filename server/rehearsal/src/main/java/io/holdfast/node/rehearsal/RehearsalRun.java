@@ -207,11 +207,8 @@ final class RehearsalRun {
         for (CatalogRow row : chosen) {
             if (timeLeft().isNegative()) {
                 addGap(
-                        chosen.size()
-                                - samples.size()
-                                + " backups were not sampled: "
-                                + TIME_LIMIT.toMinutes()
-                                + " minutes had passed");
+                        "%s backups were not sampled: %s minutes had passed"
+                                .formatted(chosen.size() - samples.size(), TIME_LIMIT.toMinutes()));
                 break;
             }
             samples.add(sample(sandbox, queries, context, row));
@@ -329,14 +326,13 @@ final class RehearsalRun {
             } else if (fate.equals("REFUSED")) {
                 addGap("Client " + client.name() + " would not continue: " + reason);
             } else if (fate.equals("GOES_ON") && at == null && !roams) {
+                String agentAddress =
+                        queries.addressAt(client.view().address(), config.site())
+                                .map(Endpoint::toString)
+                                .orElse("?");
                 addGap(
-                        "The agent of client "
-                                + client.name()
-                                + " at "
-                                + queries.addressAt(client.view().address(), config.site())
-                                        .map(Endpoint::toString)
-                                        .orElse("?")
-                                + " does not answer: its backups would wait for it");
+                        "The agent of client %s at %s does not answer: its backups would wait for it"
+                                .formatted(client.name(), agentAddress));
             }
             if (critical && fate.equals("GOES_ON") && at != null && firstCriticalMillis == null) {
                 firstCriticalMillis = canBackUp(queries, client) ? millisSinceFailover() : null;

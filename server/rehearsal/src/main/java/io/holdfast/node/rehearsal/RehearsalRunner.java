@@ -184,12 +184,12 @@ public final class RehearsalRunner implements AutoCloseable {
 
     private RehearsalView rehearse(UUID id, Requests.Rehearsal request) {
         if (!canRehearse()) {
+            String lackNote =
+                    store.isPresent() && catalog.isPresent()
+                            ? ""
+                            : " and has no storage and catalog";
             throw refusal(
-                    "it is "
-                            + siteDriver.role()
-                            + (store.isPresent() && catalog.isPresent()
-                                    ? ""
-                                    : " and has no storage and catalog"),
+                    "it is " + siteDriver.role() + lackNote,
                     "Rehearse at a STANDBY node with storage and catalog");
         }
         if (PoolQueries.storageAddressOf(
