@@ -168,8 +168,9 @@ public final class ResourceCommandFactory {
                     .description(description)
                     .footer(
                             "",
-                            "Example: holdfast %s %s %s"
-                                    .formatted(kind.type().word(), command.name(), example));
+                            "Example: holdfast "
+                                    + String.join(
+                                            " ", kind.type().word(), command.name(), example));
         }
 
         final void addFieldOptions(CommandSpec command, boolean isNew) {
