@@ -49,19 +49,19 @@ record RunResult(RunSpec spec, Path folder, List<CheckResult> checks) {
                         "verdict", Names.of(verdict()),
                         "command", spec.command(),
                         "folder", folder.toString(),
-                        "checks",
-                                checks.stream()
-                                        .map(check ->
-                                                new TreeMap<>(
-                                                        Map.of(
-                                                                "name",
-                                                                check.name(),
-                                                                "verdict",
-                                                                Names.of(check.verdict()),
-                                                                "summary",
-                                                                check.summary(),
-                                                                "problems",
-                                                                check.problems())))
-                                        .toList()));
+                        "checks", checks.stream().map(RunResult::checkToJson).toList()));
+    }
+
+    private static Map<String, Object> checkToJson(CheckResult check) {
+        return new TreeMap<>(
+                Map.of(
+                        "name",
+                        check.name(),
+                        "verdict",
+                        Names.of(check.verdict()),
+                        "summary",
+                        check.summary(),
+                        "problems",
+                        check.problems()));
     }
 }

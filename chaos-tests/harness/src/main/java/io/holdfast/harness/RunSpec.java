@@ -55,24 +55,22 @@ record RunSpec(
 
     /** Returns the command line that repeats this run. */
     String command() {
-        return "ops/chaos --workload "
-                + (workloads.size() == Workload.values().length
-                        ? "all"
-                        : workloads.stream().map(Names::of).collect(Collectors.joining(",")))
-                + " --fault "
-                + (faults.isEmpty()
-                        ? "none"
-                        : faults.stream()
-                                .map(FaultChoice::toString)
-                                .collect(Collectors.joining(",")))
-                + " --seed "
-                + seed
-                + " --minutes "
-                + BigDecimal.valueOf(minutes).stripTrailingZeros().toPlainString()
-                + " --layout "
-                + Names.of(layout)
-                + " --backend "
-                + Names.of(backend)
-                + bug.map(planted -> " --plant " + Names.of(planted)).orElse("");
+        return "ops/chaos --workload %s --fault %s --seed %s --minutes %s --layout %s --backend %s%s"
+                .formatted(
+                        workloads.size() == Workload.values().length
+                                ? "all"
+                                : workloads.stream()
+                                        .map(Names::of)
+                                        .collect(Collectors.joining(",")),
+                        faults.isEmpty()
+                                ? "none"
+                                : faults.stream()
+                                        .map(FaultChoice::toString)
+                                        .collect(Collectors.joining(",")),
+                        seed,
+                        BigDecimal.valueOf(minutes).stripTrailingZeros().toPlainString(),
+                        Names.of(layout),
+                        Names.of(backend),
+                        bug.map(planted -> " --plant " + Names.of(planted)).orElse(""));
     }
 }

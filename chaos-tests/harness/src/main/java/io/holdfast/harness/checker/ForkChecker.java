@@ -47,25 +47,23 @@ public final class ForkChecker {
                             writes,
                             findings));
         }
-        writes.finalRead(findings)
-                .map(last -> last.map("values"))
-                .ifPresent(values ->
-                        byKey.forEach((key, ops) -> {
-                            Optional<Operation> newest =
-                                    ops.stream().filter(writes::isKept).max(LOG_ORDER);
-                            String value = values.getOrDefault(key, "");
-                            if (!value.equals(valueOf(newest))
-                                    && !valuesOfUnknownWrites(ops).contains(value)) {
-                                findings.addViolation(
-                                        "Resource %s ends as '%s', not as '%s'%s."
-                                                .formatted(
-                                                        key,
-                                                        value,
-                                                        valueOf(newest),
-                                                        newest.map(write -> " of " + write)
-                                                                .orElse("")));
-                            }
-                        }));
+        Optional<Operation> last = writes.finalRead(findings);
+        if (last.isPresent()) {
+            Map<String, String> values = last.get().map("values");
+            byKey.forEach((key, ops) -> {
+                Optional<Operation> newest = ops.stream().filter(writes::isKept).max(LOG_ORDER);
+                String value = values.getOrDefault(key, "");
+                if (!value.equals(valueOf(newest)) && !valuesOfUnknownWrites(ops).contains(value)) {
+                    findings.addViolation(
+                            "Resource %s ends as '%s', not as '%s'%s."
+                                    .formatted(
+                                            key,
+                                            value,
+                                            valueOf(newest),
+                                            newest.map(write -> " of " + write).orElse("")));
+                }
+            });
+        }
         return findings.toResult(
                 "fork",
                 "%d writes, %d dropped at %d forks"

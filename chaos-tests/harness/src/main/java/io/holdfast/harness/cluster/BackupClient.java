@@ -76,33 +76,25 @@ public final class BackupClient {
                                 OperationType.BACKUP,
                                 node,
                                 Map.of("content", hashFolder(source), "bytes", bytes))
-                        .perform(
-                                JOB_TIMEOUT,
-                                () -> {
-                                    var request =
-                                            new Requests.Backup(
-                                                    machine,
-                                                    source.toString(),
-                                                    "incremental",
-                                                    null);
-                                    JobView job = awaitEnd(cluster.api(node).startBackup(request));
-                                    if (job.state() != JobView.State.COMPLETE) {
-                                        // A checkpointed job is continued, and one that a failover
-                                        // cancelled may complete at the old site.
-                                        throw OperationFailed.indeterminate(
-                                                job.state() + ": " + job.message());
-                                    }
-                                    return Map.of(
-                                            "piece",
-                                            Objects.requireNonNull(job.piece()).toString(),
-                                            "epoch",
-                                            job.epoch());
-                                });
+                        .perform(JOB_TIMEOUT, () -> backUpAt(node, machine, source));
         if (op.isOk()) {
             machineByPiece.put(op.text("piece"), machine);
             liveBackups.add(op.text("piece"));
         }
         return op;
+    }
+
+    private Map<String, Object> backUpAt(String node, String machine, Path source)
+            throws OperationFailed, IOException, InterruptedException {
+        var request = new Requests.Backup(machine, source.toString(), "incremental", null);
+        JobView job = awaitEnd(cluster.api(node).startBackup(request));
+        if (job.state() != JobView.State.COMPLETE) {
+            // A checkpointed job is continued, and one that a failover
+            // cancelled may complete at the old site.
+            throw OperationFailed.indeterminate(job.state() + ": " + job.message());
+        }
+        return Map.of(
+                "piece", Objects.requireNonNull(job.piece()).toString(), "epoch", job.epoch());
     }
 
     /** Backs up one new file of random bytes, and returns the piece once it is DR_PROTECTED. */

@@ -1,5 +1,7 @@
 package io.holdfast.harness.cluster;
 
+import io.holdfast.chaos.cluster.ClusterBackend;
+import io.holdfast.drill.process.CliDriver;
 import io.holdfast.harness.history.History;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,5 +33,13 @@ public record RunContext(
 
     public ClusterMachines machines() {
         return cluster.machines();
+    }
+
+    public ClusterBackend backend() {
+        return machines().backend();
+    }
+
+    public CliDriver cli() {
+        return cluster.cli();
     }
 }

@@ -1,6 +1,5 @@
 package io.holdfast.harness.fault;
 
-import io.holdfast.chaos.cluster.ClusterBackend;
 import io.holdfast.chaos.fault.FileCorruptor;
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.harness.cluster.Await;
@@ -29,10 +28,6 @@ record DiskFaults(RunContext context, Targets targets) {
             "fallocate -l "
                     + ClusterMachines.DISK_MEGABYTES
                     + "M \"$0/ballast\"; head -c 64M /dev/zero >>\"$0/ballast-rest\"; true";
-
-    private ClusterBackend backend() {
-        return context.machines().backend();
-    }
 
     private Path dataFolder(String node) {
         return context.machines().disk(node).folder();
@@ -63,7 +58,7 @@ record DiskFaults(RunContext context, Targets targets) {
 
     Injection powerLoss(String target) throws IOException, InterruptedException {
         List<String> victims = targets.resolve(target);
-        backend().kill(victims);
+        context.backend().kill(victims);
         for (String node : victims) {
             Files.write(dataFolder(node).resolve("canary"), new byte[CANARY_BYTES]);
             context.machines().disk(node).cutPower();
@@ -78,7 +73,7 @@ record DiskFaults(RunContext context, Targets targets) {
                         lost &= Files.notExists(canary) || Files.size(canary) < CANARY_BYTES;
                         Files.deleteIfExists(canary);
                     }
-                    backend().start(victims);
+                    context.backend().start(victims);
                     return lost ? "a file that was written without fsync was lost" : "";
                 });
     }
@@ -135,31 +130,24 @@ record DiskFaults(RunContext context, Targets targets) {
         List<String> victims =
                 target.equals("other") ? targets.pickOne(candidates) : targets.resolve(target);
         String node = victims.getFirst();
-        backend().kill(victims);
-        backend().wipeDisk(node);
+        context.backend().kill(victims);
+        context.backend().wipeDisk(node);
         return new Injection(
                 victims,
                 () -> {
                     String output =
-                            Await.untilSuccess(
-                                    SiteOperator.RECOVERY_TIMEOUT,
-                                    () -> {
-                                        String config =
-                                                context.machines()
-                                                        .programs()
-                                                        .serverConfig(node)
-                                                        .toString();
-                                        CliDriver.Result result =
-                                                context.cluster()
-                                                        .cli()
-                                                        .execute("readmit", "--config", config);
-                                        Await.require(result.exit() == 0, result.err());
-                                        return result.out();
-                                    });
-                    backend().start(victims);
+                            Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, () -> readmit(node));
+                    context.backend().start(victims);
                     return output.contains("as a new member")
                             ? "the node was readmitted as a new member"
                             : "";
                 });
+    }
+
+    private String readmit(String node) throws OperationFailed {
+        String config = context.machines().programs().serverConfig(node).toString();
+        CliDriver.Result result = context.cli().execute("readmit", "--config", config);
+        Await.require(result.exit() == 0, result.err());
+        return result.out();
     }
 }

@@ -91,11 +91,11 @@ public final class Nemesis {
             result.put("machines", injection.machines());
             result.put("injected", context.history().elapsedMicros());
             progress.accept(
-                    name
-                            + ":"
-                            + planned.target()
-                            + " on "
-                            + String.join(", ", injection.machines()));
+                    "%s:%s on %s"
+                            .formatted(
+                                    name,
+                                    planned.target(),
+                                    String.join(", ", injection.machines())));
             Thread.sleep(planned.duration());
             runRound(faults.subList(1, faults.size()), status);
             String evidence = injection.healing().heal();

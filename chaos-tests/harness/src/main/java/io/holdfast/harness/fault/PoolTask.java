@@ -59,9 +59,7 @@ interface PoolTask {
             implements PoolTask {
         @Override
         public void start() throws IOException, FaultUnavailable {
-            context.machines()
-                    .backend()
-                    .delay(List.of(victim), List.of(bystander), Duration.ofMillis(300));
+            context.backend().delay(List.of(victim), List.of(bystander), Duration.ofMillis(300));
         }
 
         @Override
@@ -102,14 +100,10 @@ interface PoolTask {
         @Override
         public void awaitComplete(Instant interruptedAt)
                 throws OperationFailed, IOException, InterruptedException {
-            Await.untilSuccess(
+            Await.until(
                     SiteOperator.RECOVERY_TIMEOUT,
-                    () -> {
-                        Await.require(
-                                lastCompletedEpochSecond() >= interruptedAt.getEpochSecond(),
-                                "the scrub of " + victim + " has not ended");
-                        return true;
-                    });
+                    () -> lastCompletedEpochSecond() >= interruptedAt.getEpochSecond(),
+                    "the scrub of " + victim + " has not ended");
         }
 
         private long lastCompletedEpochSecond() throws IOException {
@@ -163,7 +157,7 @@ interface PoolTask {
             setMembers(remainingMembers(), SLOW_MOVE_RATE);
             Await.until(
                     SiteOperator.RECOVERY_TIMEOUT,
-                    () -> context.cluster().cli().pools().getFirst().state().equals("moving"),
+                    () -> context.cli().pools().getFirst().state().equals("moving"),
                     "the pool does not move");
         }
 
@@ -174,7 +168,7 @@ interface PoolTask {
             UUID store =
                     Await.untilSuccess(
                             SiteOperator.RECOVERY_TIMEOUT, () -> probe.storeId(leavingMember));
-            context.machines().backend().kill(List.of(leavingMember));
+            context.backend().kill(List.of(leavingMember));
             MoreFiles.deleteRecursively(
                     context.machines().programs().dataFolder(leavingMember).resolve("store"));
             StringWriter output = new StringWriter();
@@ -191,7 +185,7 @@ interface PoolTask {
                                     "--config",
                                     config);
             Await.require(exit == 0, output.toString());
-            context.machines().backend().start(List.of(leavingMember));
+            context.backend().start(List.of(leavingMember));
             rebalanceTo(context.machines().servers(Site.LOCAL));
         }
 
@@ -202,18 +196,10 @@ interface PoolTask {
         private void rebalanceTo(List<String> members)
                 throws OperationFailed, IOException, InterruptedException {
             setMembers(members, NORMAL_MOVE_RATE);
-            Await.untilSuccess(
+            Await.until(
                     SiteOperator.RECOVERY_TIMEOUT,
-                    () -> {
-                        Await.require(
-                                context.cluster()
-                                        .cli()
-                                        .pools()
-                                        .getFirst()
-                                        .isSteadyWith(Set.copyOf(members)),
-                                "the pool is not steady with " + members);
-                        return true;
-                    });
+                    () -> context.cli().pools().getFirst().isSteadyWith(Set.copyOf(members)),
+                    "the pool is not steady with " + members);
         }
 
         private void setMembers(List<String> members, String rate)
@@ -221,8 +207,7 @@ interface PoolTask {
             Await.untilSuccess(
                     SiteOperator.RECOVERY_TIMEOUT,
                     () -> {
-                        context.cluster()
-                                .cli()
+                        context.cli()
                                 .runEchoed(
                                         "device",
                                         "set",

@@ -123,10 +123,10 @@ final class PoolTaskFaults {
                 Thread.sleep(1);
             }
             if (fault == Fault.TASK_KILL) {
-                context.machines().backend().kill(List.of(victim));
+                context.backend().kill(List.of(victim));
             } else {
                 // Pause first: a verification could finish while the partition is being set up.
-                context.machines().backend().pause(List.of(victim));
+                context.backend().pause(List.of(victim));
             }
         } finally {
             watcher.interrupt();
@@ -147,12 +147,10 @@ final class PoolTaskFaults {
             throws IOException, InterruptedException {
         FutureTask<GridStanding> answer = new FutureTask<>(() -> probe.gridStatus(victim));
         try {
-            context.machines()
-                    .backend()
-                    .partition(List.of(victim), targets.allExcept(List.of(victim)));
+            context.backend().partition(List.of(victim), targets.allExcept(List.of(victim)));
             Thread.ofPlatform().daemon().start(answer);
         } finally {
-            context.machines().backend().resume(List.of(victim));
+            context.backend().resume(List.of(victim));
         }
         try {
             return findRunningTask(answer.get(), kind);
@@ -191,9 +189,9 @@ final class PoolTaskFaults {
     }
 
     private void heal(Fault fault, List<String> victims) throws IOException {
-        var _ = context.machines().backend().heal();
+        var _ = context.backend().heal();
         if (fault == Fault.TASK_KILL) {
-            context.machines().backend().start(victims);
+            context.backend().start(victims);
         }
     }
 

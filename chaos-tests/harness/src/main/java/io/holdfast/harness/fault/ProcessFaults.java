@@ -1,6 +1,5 @@
 package io.holdfast.harness.fault;
 
-import io.holdfast.chaos.cluster.ClusterBackend;
 import io.holdfast.harness.cluster.Await;
 import io.holdfast.harness.cluster.RunContext;
 import io.holdfast.harness.history.OperationFailed;
@@ -19,26 +18,22 @@ record ProcessFaults(RunContext context, Targets targets) {
                     Duration.ofHours(2),
                     Duration.ofHours(-2));
 
-    private ClusterBackend backend() {
-        return context.machines().backend();
-    }
-
     Injection kill(String target) throws IOException, InterruptedException {
         List<String> victims = targets.resolve(target);
-        boolean ran = victims.stream().allMatch(backend()::isAlive);
-        backend().kill(victims);
-        boolean died = ran && victims.stream().noneMatch(backend()::isAlive);
+        boolean ran = victims.stream().allMatch(context.backend()::isAlive);
+        context.backend().kill(victims);
+        boolean died = ran && victims.stream().noneMatch(context.backend()::isAlive);
         return new Injection(
                 victims,
                 () -> {
-                    backend().start(victims);
+                    context.backend().start(victims);
                     return died ? "the processes ran, and were gone afterwards" : "";
                 });
     }
 
     Injection pause(String target) throws IOException {
         List<String> victims = targets.resolve(target);
-        backend().pause(victims);
+        context.backend().pause(victims);
         return new Injection(
                 victims,
                 () -> {
@@ -47,7 +42,7 @@ record ProcessFaults(RunContext context, Targets targets) {
                                     .allMatch(node -> context.monitor().health(node).isEmpty());
                     // The monitor's call may not have timed out yet.
                     silent = silent || !isResponsive(victims.getFirst());
-                    backend().resume(victims);
+                    context.backend().resume(victims);
                     return silent ? "the nodes did not answer" : "";
                 });
     }
@@ -70,12 +65,12 @@ record ProcessFaults(RunContext context, Targets targets) {
                         : targets.resolve(target);
         String node = victims.getFirst();
         Duration jump = CLOCK_JUMPS.get(targets.random().nextInt(CLOCK_JUMPS.size()));
-        backend().shiftClock(node, jump);
+        context.backend().shiftClock(node, jump);
         String evidence = skewEvidence(node, jump);
         return new Injection(
                 victims,
                 () -> {
-                    backend().shiftClock(node, Duration.ZERO);
+                    context.backend().shiftClock(node, Duration.ZERO);
                     return evidence;
                 });
     }
@@ -97,7 +92,7 @@ record ProcessFaults(RunContext context, Targets targets) {
                     });
         } catch (OperationFailed e) {
             // Before the start of its certificates' validity, a node completes no handshake.
-            return jump.isNegative() && !isResponsive(node) && backend().isAlive(node)
+            return jump.isNegative() && !isResponsive(node) && context.backend().isAlive(node)
                     ? "the node, set back by %s min, accepted no connection"
                             .formatted(jump.negated().toMinutes())
                     : "";

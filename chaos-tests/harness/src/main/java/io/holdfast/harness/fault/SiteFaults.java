@@ -1,6 +1,5 @@
 package io.holdfast.harness.fault;
 
-import io.holdfast.chaos.cluster.ClusterBackend;
 import io.holdfast.harness.cluster.Await;
 import io.holdfast.harness.cluster.RunContext;
 import io.holdfast.harness.history.Operation;
@@ -17,14 +16,10 @@ record SiteFaults(RunContext context, Targets targets) {
     /** Long enough for the active site to begin acknowledging writes alone. */
     private static final Duration DIVERGENCE_TIME = Duration.ofSeconds(10);
 
-    private ClusterBackend backend() {
-        return context.machines().backend();
-    }
-
     /** Kills the active site. Every protected backup must restore before that site is back. */
     Injection siteLoss() throws IOException, InterruptedException {
         List<String> lost = context.machines().all(targets.activeSite());
-        backend().kill(lost);
+        context.backend().kill(lost);
         return new Injection(
                 lost,
                 () -> {
@@ -36,7 +31,7 @@ record SiteFaults(RunContext context, Targets targets) {
                                             .filter(context.backups()::isProtected)
                                             .toList());
                     Thread.sleep(Duration.ofSeconds(2));
-                    backend().start(lost);
+                    context.backend().start(lost);
                     context.operator().reconcile(failover);
                     return describeEpochChange(failover);
                 });
@@ -45,13 +40,13 @@ record SiteFaults(RunContext context, Targets targets) {
     /** Kills the active site's servers. The client without a stand-in must be served by the new site, and again after failback. */
     Injection serverLoss() throws IOException, InterruptedException {
         List<String> lost = context.machines().servers(targets.activeSite());
-        backend().kill(lost);
+        context.backend().kill(lost);
         return new Injection(
                 lost,
                 () -> {
                     Operation failover = context.operator().failover(targets.status(), false);
                     context.backups().requireSurvivorServed("nemesis");
-                    backend().start(lost);
+                    context.backend().start(lost);
                     context.operator().reconcile(failover);
                     context.operator().awaitRecovery(true);
                     context.operator().switchover(targets.activeSite());
@@ -65,7 +60,7 @@ record SiteFaults(RunContext context, Targets targets) {
         List<String> old = context.machines().all(targets.activeSite());
         boolean partitioned = target.equals("partitioned");
         if (partitioned) {
-            backend().partition(old, targets.allExcept(old));
+            context.backend().partition(old, targets.allExcept(old));
         }
         return new Injection(
                 old,
@@ -74,7 +69,7 @@ record SiteFaults(RunContext context, Targets targets) {
                     if (partitioned) {
                         Thread.sleep(DIVERGENCE_TIME);
                     }
-                    boolean cut = backend().heal() > 0;
+                    boolean cut = context.backend().heal() > 0;
                     context.operator().reconcile(failover);
                     return cut == partitioned ? describeEpochChange(failover) : "";
                 });

@@ -101,13 +101,12 @@ public final class ReportPage {
                                 .map(problem -> "<li>" + escape(problem))
                                 .collect(Collectors.joining())
                         + (more > 0 ? "<li>and " + more + " more, in result.json" : "");
-        return "<tr><td>"
-                + verdict(check.verdict())
-                + "<th>"
-                + escape(check.name())
-                + "<td>"
-                + escape(check.summary())
-                + (problems.isEmpty() ? "" : "<ul>" + problems + "</ul>");
+        return "<tr><td>%s<th>%s<td>%s%s"
+                .formatted(
+                        verdict(check.verdict()),
+                        escape(check.name()),
+                        escape(check.summary()),
+                        problems.isEmpty() ? "" : "<ul>" + problems + "</ul>");
     }
 
     private static String faultRow(Operation fault) {

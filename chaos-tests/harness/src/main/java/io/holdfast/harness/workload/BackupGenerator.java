@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -102,26 +103,22 @@ final class BackupGenerator implements Generator {
         // Verify first, because a restore would repair the damage that it finds.
         context.history()
                 .invoke("final", OperationType.VERIFY, "", Map.of())
-                .perform(
-                        SiteOperator.OPERATION_TIMEOUT,
-                        () ->
-                                Map.of(
-                                        "problems",
-                                        backups.verify(false).stores().stream()
-                                                .filter(store -> !store.whole())
-                                                .map(store ->
-                                                        "store %s has %d damaged or missing chunks%s"
-                                                                .formatted(
-                                                                        store.endpoint(),
-                                                                        store.left(),
-                                                                        store.problem() == null
-                                                                                ? ""
-                                                                                : "; "
-                                                                                        + store
-                                                                                                .problem()))
-                                                .toList()));
+                .perform(SiteOperator.OPERATION_TIMEOUT, () -> Map.of("problems", storeProblems()));
         if (backups.requireRestores("final", List.copyOf(backups.liveBackups()))) {
             backups.awaitProtected("final", backups.liveBackups());
         }
+    }
+
+    private List<String> storeProblems() throws OperationFailed, IOException, InterruptedException {
+        List<String> problems = new ArrayList<>();
+        for (var store : backups.verify(false).stores()) {
+            if (!store.whole()) {
+                String reason = store.problem() == null ? "" : "; " + store.problem();
+                problems.add(
+                        "store %s has %d damaged or missing chunks%s"
+                                .formatted(store.endpoint(), store.left(), reason));
+            }
+        }
+        return problems;
     }
 }

@@ -91,23 +91,19 @@ final class StaleOrderGenerator implements Generator {
                                     stale.toString(),
                                     "obeyed",
                                     obeyed.toString()))
-                    .perform(
-                            TIMEOUT,
-                            () -> {
-                                try {
-                                    send(
-                                            order,
-                                            node,
-                                            WireCodec.contexts(
-                                                    identity.identity().cluster(), () -> stale));
-                                    return Map.of("accepted", true);
-                                } catch (RemoteException.Refused e) {
-                                    if (!e.isStaleEpoch()) {
-                                        throw e;
-                                    }
-                                    return Map.of("accepted", false);
-                                }
-                            });
+                    .perform(TIMEOUT, () -> Map.of("accepted", isAccepted(order, node, stale)));
+        }
+    }
+
+    private boolean isAccepted(Order order, String node, Epoch stale) throws RemoteException {
+        try {
+            send(order, node, WireCodec.contexts(identity.identity().cluster(), () -> stale));
+            return true;
+        } catch (RemoteException.Refused e) {
+            if (!e.isStaleEpoch()) {
+                throw e;
+            }
+            return false;
         }
     }
 
