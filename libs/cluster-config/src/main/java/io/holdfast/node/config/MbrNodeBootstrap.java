@@ -128,22 +128,18 @@ public final class MbrNodeBootstrap {
         Site site = mbr.siteOf(config.node()).orElse(null);
         if (listed == null || !listed.host().equals(own) || site != config.site()) {
             throw new IOException(
-                    config.file()
-                            + " is of node "
-                            + config.node()
-                            + " at "
-                            + own
-                            + ", site "
-                            + config.site().word()
-                            + "; the MBR "
-                            + file
-                            + " lists "
-                            + (listed == null
-                                    ? "no such node, but " + describeNodes(sortedNodes(mbr))
-                                    : describeNodes(List.of(listed))
-                                            + " at site "
-                                            + (site == null ? "none" : site.word()))
-                            + ". Name the MBR and the node.yml of one cluster");
+                    "%s is of node %s at %s, site %s; the MBR %s lists %s. Name the MBR and the node.yml of one cluster"
+                            .formatted(
+                                    config.file(),
+                                    config.node(),
+                                    own,
+                                    config.site().word(),
+                                    file,
+                                    listed == null
+                                            ? "no such node, but " + describeNodes(sortedNodes(mbr))
+                                            : describeNodes(List.of(listed))
+                                                    + " at site "
+                                                    + (site == null ? "none" : site.word())));
         }
         if (!localNodes.contains(listed)) {
             throw new IOException(

@@ -55,9 +55,7 @@ final class NodeConfigReader {
      */
     static NodeConfig read(Path file, Optional<Path> mbr) throws IOException, ConfigException {
         if (Files.size(file) > MAX_BYTES) {
-            throw new ConfigException(
-                    file.toString(),
-                    List.of(new Problem(1, "is larger than 64 KiB; not a node.yml")));
+            throw new ConfigException(file.toString(), 1, "is larger than 64 KiB; not a node.yml");
         }
         NodeConfig config =
                 new NodeConfigReader(file, mbr).parse(TextFiles.decode(InputFiles.read(file)));
@@ -108,12 +106,11 @@ final class NodeConfigReader {
         Optional<Path> named =
                 readPath(top, "mbr", mbrOverride.isEmpty(), "the MBR file that init wrote");
         Optional<Path> mbr = mbrOverride.or(() -> named);
-        mbr.filter(p -> !Files.isRegularFile(p))
-                .ifPresent(p -> top.addProblem("mbr", missingFileMessage(p)));
+        mbr.ifPresent(p -> checkFileExists(top, "mbr", p));
         Optional<Path> identity = readIdentityFolder(top, "identity", true);
         identity.ifPresent(dir -> {
-            checkFileExists(top, "identity", dir, "cluster-key.pem");
-            checkFileExists(top, "identity", dir, "cluster-pub.pem");
+            checkFileExists(top, "identity", dir.resolve("cluster-key.pem"));
+            checkFileExists(top, "identity", dir.resolve("cluster-pub.pem"));
         });
         Optional<Path> storageIdentity = readIdentityFolder(top, "storageIdentity", storage);
         Optional<Path> rehearsalIdentity = readIdentityFolder(top, "rehearsalIdentity", false);
@@ -122,8 +119,7 @@ final class NodeConfigReader {
         data.filter(p -> Files.exists(p) && !Files.isDirectory(p))
                 .ifPresent(p -> top.addProblem("data", "is not a folder: " + p));
         Optional<Path> seed = readPath(top, "seed", false, "a resources file that init wrote");
-        seed.filter(p -> !Files.isRegularFile(p))
-                .ifPresent(p -> top.addProblem("seed", missingFileMessage(p)));
+        seed.ifPresent(p -> checkFileExists(top, "seed", p));
 
         Optional<NodeConfig.Listen> listen =
                 readListen(top.section("listen", true), catalogServer, storage);
@@ -240,20 +236,19 @@ final class NodeConfigReader {
                 readPath(section, key, required, "a folder with ca.pem, cert.pem and key.pem");
         dir.ifPresent(d -> {
             for (String name : List.of("ca.pem", "cert.pem", "key.pem")) {
-                checkFileExists(section, key, d, name);
+                checkFileExists(section, key, d.resolve(name));
             }
         });
         return dir;
     }
 
-    private static void checkFileExists(YamlSection section, String key, Path dir, String name) {
-        if (!Files.isRegularFile(dir.resolve(name))) {
-            section.addProblem(key, missingFileMessage(dir.resolve(name)));
+    private static void checkFileExists(YamlSection section, String key, Path file) {
+        if (!Files.isRegularFile(file)) {
+            section.addProblem(
+                    key,
+                    UnreadableFileExplainer.explainUnreadable(file)
+                            .orElse("no such file: " + file));
         }
-    }
-
-    private static String missingFileMessage(Path file) {
-        return UnreadableFileExplainer.explainUnreadable(file).orElse("no such file: " + file);
     }
 
     private static Optional<NodeConfig.Listen> readListen(
@@ -321,8 +316,7 @@ final class NodeConfigReader {
         Optional<String> user = section.text("user", maria, "the database's user");
         Optional<Path> password =
                 readPath(section, "passwordFile", maria, "a file whose first line is the password");
-        password.filter(p -> !Files.isRegularFile(p))
-                .ifPresent(p -> section.addProblem("passwordFile", missingFileMessage(p)));
+        password.ifPresent(p -> checkFileExists(section, "passwordFile", p));
         if (!maria) {
             for (String key : List.of("url", "user", "passwordFile")) {
                 if (section.has(key)) {

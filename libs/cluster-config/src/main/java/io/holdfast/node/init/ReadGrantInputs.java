@@ -126,7 +126,7 @@ public record ReadGrantInputs(
                         return root;
                     });
         } catch (IOException e) {
-            throw failure(
+            throw ApiException.failed(
                     "Backup %s of %s holds no settings that can be read: %s."
                             .formatted(
                                     piece.piece(),
@@ -183,12 +183,12 @@ public record ReadGrantInputs(
             }
             return header.recover(key);
         } catch (WrongPassphrase e) {
-            throw failure(
+            throw ApiException.failed(
                     "The passphrase does not open the backups of client %s; nothing was read."
                             .formatted(piece.clientName()),
                     "Use a current passphrase of the cluster.");
         } catch (WrongKey | StoreException.Corrupt e) {
-            throw failure(
+            throw ApiException.failed(
                     "Backup " + piece.piece() + " cannot be opened: " + e.getMessage() + ".",
                     "See where else it is kept: holdfast backups.");
         }
@@ -199,13 +199,9 @@ public record ReadGrantInputs(
                 .filter(key -> key.domain().equals(header.domain()))
                 .findFirst()
                 .orElseThrow(() ->
-                        failure(
+                        ApiException.failed(
                                 "The cluster state has no key of the dedup domain of backup %s."
                                         .formatted(piece.piece()),
                                 "The cluster state is incomplete; see: holdfast status."));
-    }
-
-    private static ApiException failure(String what, String next) {
-        return ApiException.failed(what, next);
     }
 }

@@ -172,16 +172,12 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
         Map<String, String> after = kind.fieldValues(next);
         Set<String> keys = new LinkedHashSet<>(after.keySet());
         keys.addAll(before.keySet());
-        List<Difference> fields =
-                new ArrayList<>(
-                        keys.stream()
-                                .map(key ->
-                                        new Difference(
-                                                key,
-                                                before.getOrDefault(key, ""),
-                                                after.getOrDefault(key, "")))
-                                .filter(d -> !d.before().equals(d.after()))
-                                .toList());
+        List<Difference> fields = new ArrayList<>();
+        for (String key : keys) {
+            fields.add(
+                    new Difference(key, before.getOrDefault(key, ""), after.getOrDefault(key, "")));
+        }
+        fields.removeIf(d -> d.before().equals(d.after()));
         // A file from before a move must not take the client back into the shared domain unnoticed.
         if (before.containsKey("domainKey") && !entry.values().containsKey("domainKey")) {
             throw new FormatException(
@@ -267,11 +263,11 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
                     problems.add(
                             new ConfigException.Problem(
                                     entry.line(),
-                                    entry.kind().qualifiedName(entry.name())
-                                            + ": address "
-                                            + address
-                                            + " is already used by client "
-                                            + holder));
+                                    "%s: address %s is already used by client %s"
+                                            .formatted(
+                                                    entry.kind().qualifiedName(entry.name()),
+                                                    address,
+                                                    holder)));
                 }
             }
         }

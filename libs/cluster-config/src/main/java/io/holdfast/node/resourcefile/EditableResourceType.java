@@ -1,5 +1,10 @@
 package io.holdfast.node.resourcefile;
 
+import static io.holdfast.node.resourcefile.ResourceField.BOOLEAN_LABEL;
+import static io.holdfast.node.resourcefile.ResourceField.optional;
+import static io.holdfast.node.resourcefile.ResourceField.reference;
+import static io.holdfast.node.resourcefile.ResourceField.required;
+
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.standard.BooleanParser;
 import io.holdfast.standard.Endpoint;
@@ -8,6 +13,7 @@ import io.holdfast.standard.Letters;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFields;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,21 +32,20 @@ public enum EditableResourceType {
             "schedules",
             "Schedules: when backups start.",
             "nightly --cron '30 1 * * *' --zone Europe/Berlin",
-            ResourceField.optional(
+            optional(
                     "cron",
                     "CRON",
                     "Minute, hour, day of month, month, day of week: '30 1 * * *' is each night"
                             + " at half past one. With a window it only names the days, and may be omitted."),
-            ResourceField.optional("zone", "ZONE", "Time zone. Default: UTC."),
-            ResourceField.optional(
-                    "level", "LEVEL", "full, incremental or rehearsal. Default: incremental."),
-            ResourceField.optional(
+            optional("zone", "ZONE", "Time zone. Default: UTC."),
+            optional("level", "LEVEL", "full, incremental or rehearsal. Default: incremental."),
+            optional(
                     "window",
                     "HH:MM-HH:MM",
                     "Spread the starts over these hours, as in 22:00-06:00; critical clients first. None begins after them."),
-            ResourceField.optional("perGroup", "N", "Maximum concurrent backups per group."),
-            ResourceField.optional("perStorage", "N", "Maximum concurrent backups per storage."),
-            ResourceField.optional(
+            optional("perGroup", "N", "Maximum concurrent backups per group."),
+            optional("perStorage", "N", "Maximum concurrent backups per storage."),
+            optional(
                     "perNetwork",
                     "N",
                     "Maximum concurrent backups per network: a /24, a /64, or the domain of a host name.")),
@@ -49,39 +54,37 @@ public enum EditableResourceType {
             "policies",
             "Policies: how long backups are kept, and when they count as safe (green).",
             "gold --retention 'P35D, monthly 12' --green-at dr-data --rpo 3h --rto 1h",
-            ResourceField.required(
-                    "retention", "RETENTION", "Comma-separated retention rules, or: forever."),
-            ResourceField.optional(
-                    "retentionDr", "RETENTION", "Retention at DR. Default: the same as at local."),
-            ResourceField.optional(
+            required("retention", "RETENTION", "Comma-separated retention rules, or: forever."),
+            optional("retentionDr", "RETENTION", "Retention at DR. Default: the same as at local."),
+            optional(
                     "drMayExpireFirst",
-                    ResourceField.BOOLEAN_LABEL,
+                    BOOLEAN_LABEL,
                     "Whether DR may expire a backup that local still keeps."),
-            ResourceField.optional(
+            optional(
                     "greenAt",
                     "LEVEL",
                     "When a backup is green. local: it is complete at the active site. dr-log: the other"
                             + " site has its metadata, too. dr-data: it can be restored there. Default: local."),
-            ResourceField.optional(
+            optional(
                     "lock",
                     "DURATION",
                     "How long new backups are immutable, as in P30D; or until-expiry: each for as long as the retention keeps it. It can never"
                             + " be shortened, and each store enforces it by its own clock. It"
                             + " also locks what a compromised client sends: set a quota, too."),
-            ResourceField.optional(
+            optional(
                     "rpo",
                     "TIME",
                     "Recovery point objective, as in 3h: clients are backed up as often as needed to meet it, in addition to their schedule."),
-            ResourceField.optional(
+            optional(
                     "rto",
                     "TIME",
                     "Recovery time objective, as in 1h. 'client list' shows the time measured in actual restores."),
-            ResourceField.optional(
+            optional(
                     "maxShrink",
                     "PERCENT",
                     "Warn, and keep earlier successful backups, when a source of ten or more files loses"
                             + " more than this percentage of them, or a dump of its bytes. Default: 50."),
-            ResourceField.optional(
+            optional(
                     "quota",
                     "SIZE",
                     "Upload limit per client over 30 days, as in 500GB; or none. Data that a client has sent before and still has is not sent again.")),
@@ -90,22 +93,21 @@ public enum EditableResourceType {
             "devices",
             "Devices: the backup targets of the local site.",
             "archive --ip 10.10.11.45 --storage 10.10.11.44:6543 --location /backup",
-            ResourceField.required("ip", "IP", "Address of the backup media."),
-            ResourceField.required(
-                    "storage", "HOST:PORT", "Where the storage's media agent listens, at local."),
-            ResourceField.required(
+            required("ip", "IP", "Address of the backup media."),
+            required("storage", "HOST:PORT", "Where the storage's media agent listens, at local."),
+            required(
                     "location",
                     "PATH",
                     "The folder below which each client has its own; or s3://BUCKET/PREFIX or azure://ACCOUNT/CONTAINER/PREFIX, which its node must be given, too: holdfast storage attach --help"),
-            ResourceField.optional(
+            optional(
                     "storages",
                     "NODES",
                     "Make its storage a pool of these nodes' storages, as in l1,l2,l4,d1,d2; a site of which none is named is unchanged. Chunks move automatically."),
-            ResourceField.optional(
+            optional(
                     "moveRate",
                     "SIZE",
                     "Rebalancing rate limit per pool member, per second. Default: 50MB."),
-            ResourceField.optional(
+            optional(
                     "rebuildAfter",
                     "TIME",
                     "How long a pool member may be away before the others rebuild its share from the other site, as in 12h; or never. Default: 1d.")),
@@ -114,146 +116,135 @@ public enum EditableResourceType {
             "catalogs",
             "Catalogs: the databases that list the backups.",
             "se --node l2",
-            ResourceField.required("address", "HOST:PORT", "Where it is served, at local."),
-            ResourceField.optional(
+            required("address", "HOST:PORT", "Where it is served, at local."),
+            optional(
                     "combined",
-                    ResourceField.BOOLEAN_LABEL,
+                    BOOLEAN_LABEL,
                     "Whether it is the one at DR into which all others are replicated.")),
     REPLICATION(
             Resource.Type.REPLICATION,
             "replication",
             "The Replication table: maps local addresses to their DR addresses.",
             "10.10.11.45 --remote 10.50.4.4",
-            ResourceField.required("remote", "HOST[:PORT]", "Its address at DR.")),
+            required("remote", "HOST[:PORT]", "Its address at DR.")),
     LINK(
             Resource.Type.LINK,
             "links",
             "The link between the sites, named dr: rate limits for replication.",
             "dr --rate 400Mbit --office-rate 2MB --office-hours 08:00-18:00 --zone Europe/Berlin",
-            ResourceField.optional(
+            optional(
                     "rate",
                     "SIZE",
                     "Per second, for all stores together, as in 50MB or 400Mbit. Default: no limit."),
-            ResourceField.optional("officeRate", "SIZE", "The rate in office hours."),
-            ResourceField.optional("officeHours", "HH:MM-HH:MM", "Default: 08:00-18:00."),
-            ResourceField.optional(
-                    "officeDays", "DAYS", "As in sun-thu or mon,wed. Default: mon-fri."),
-            ResourceField.optional("zone", "ZONE", "Time zone of the office hours. Default: UTC.")),
+            optional("officeRate", "SIZE", "The rate in office hours."),
+            optional("officeHours", "HH:MM-HH:MM", "Default: 08:00-18:00."),
+            optional("officeDays", "DAYS", "As in sun-thu or mon,wed. Default: mon-fri."),
+            optional("zone", "ZONE", "Time zone of the office hours. Default: UTC.")),
     GROUP(
             Resource.Type.GROUP,
             "groups",
             "Groups: clients that have schedule, policy and device in common.",
             "sales --schedule nightly --policy gold --device storage",
-            ResourceField.reference(
-                    "schedule", Resource.Type.SCHEDULE, "When its clients are backed up."),
-            ResourceField.reference(
-                    "policy", Resource.Type.POLICY, "How long their backups are kept."),
-            ResourceField.reference("device", Resource.Type.DEVICE, "Where their backups go."),
-            ResourceField.optional(
+            reference("schedule", Resource.Type.SCHEDULE, "When its clients are backed up."),
+            reference("policy", Resource.Type.POLICY, "How long their backups are kept."),
+            reference("device", Resource.Type.DEVICE, "Where their backups go."),
+            optional(
                     "standInsOnly",
-                    ResourceField.BOOLEAN_LABEL,
+                    BOOLEAN_LABEL,
                     "While DR is active, suspend its clients without a stand-in even if DR can reach them.")),
     CLIENT(
             Resource.Type.CLIENT,
             "clients",
             "Clients: the systems whose data is backed up.",
             "db1 --group sales --owner finance",
-            ResourceField.required(
-                    "address", "HOST:PORT", "Where its agent listens at the local site."),
-            ResourceField.optional(
+            required("address", "HOST:PORT", "Where its agent listens at the local site."),
+            optional(
                     "drAddress",
                     "HOST:PORT",
                     "Where the agent of its stand-in listens. Without: DR backs up the client itself if it answers, and else suspends it."),
-            ResourceField.optional(
+            optional(
                     "roaming",
-                    ResourceField.BOOLEAN_LABEL,
+                    BOOLEAN_LABEL,
                     "For laptops, and machines behind NAT: its agent dials the nodes and needs no open port. A missed backup starts when it is back."),
-            ResourceField.optional(
+            optional(
                     "awayLimit",
                     "TIME",
                     "How long a roaming client may go without a successful backup before that is reported. Default: 7d."),
-            ResourceField.optional(
-                    "critical",
-                    ResourceField.BOOLEAN_LABEL,
-                    "The business needs this client after a failover."),
-            ResourceField.required(
+            optional("critical", BOOLEAN_LABEL, "The business needs this client after a failover."),
+            required(
                     "source",
                     "PATH...",
                     "What is backed up: an absolute path on the client, or METHOD://NAME as postgres://orders, libvirt://web01 or disk:///dev/vg0/data. May be repeated."),
-            ResourceField.required("owner", "OWNER", "The data owner."),
-            ResourceField.reference(
-                    "group", Resource.Type.GROUP, "Sets its schedule, policy and device."),
-            ResourceField.reference("catalog", Resource.Type.CATALOG, "Default: the cluster's.")
-                    .asOptional(),
-            ResourceField.reference(
+            required("owner", "OWNER", "The data owner."),
+            reference("group", Resource.Type.GROUP, "Sets its schedule, policy and device."),
+            reference("catalog", Resource.Type.CATALOG, "Default: the cluster's.").asOptional(),
+            reference(
                             "domainKey",
                             Resource.Type.DOMAIN_KEY,
                             "Its dedup domain: data that clients of one key have in common is stored once. After a change, its next backup is sent in full. Default: "
                                     + ClusterFolderCreator.DEFAULT_DOMAIN_KEY
                                     + ".")
                     .asOptional(),
-            ResourceField.optional(
+            optional(
                     "exclude",
                     "PATTERN...",
                     "Exclude matching paths: *.tmp anywhere, build/ a folder, /var/cache"
                             + " from a source's root or as a full path. The last match wins; !"
                             + " includes again, except inside an excluded folder. May be repeated."),
-            ResourceField.optional(
+            optional(
                     "oneFileSystem",
-                    ResourceField.BOOLEAN_LABEL,
+                    BOOLEAN_LABEL,
                     "Exclude file systems that are mounted below the source."),
-            ResourceField.optional(
+            optional(
                     "excludeCaches",
-                    ResourceField.BOOLEAN_LABEL,
+                    BOOLEAN_LABEL,
                     "Exclude folders that are marked as caches by a CACHEDIR.TAG."),
-            ResourceField.optional(
-                    "excludeLarger", "SIZE", "Exclude files larger than this, as in 2GB."),
-            ResourceField.optional(
+            optional("excludeLarger", "SIZE", "Exclude files larger than this, as in 2GB."),
+            optional(
                     "snapshot",
-                    ResourceField.BOOLEAN_LABEL,
+                    BOOLEAN_LABEL,
                     "Back up from a snapshot; its sources must be on btrfs, or each backup"
                             + " fails. The two programs below then run around the snapshot alone."),
-            ResourceField.optional(
+            optional(
                     "runBefore",
                     "PROGRAM",
                     "Run this program in the folder data/hooks of its agent before each backup; if it fails, no backup is made."),
-            ResourceField.optional(
-                    "runAfter", "PROGRAM", "The same after each backup, whatever its result."),
-            ResourceField.optional(
+            optional("runAfter", "PROGRAM", "The same after each backup, whatever its result."),
+            optional(
                     "runLimit",
                     "TIME",
                     "Timeout for each hook, and for a dump that writes nothing, as in 10m. Default: 1h."),
-            ResourceField.optional(
+            optional(
                     "shipWal",
-                    ResourceField.BOOLEAN_LABEL,
+                    BOOLEAN_LABEL,
                     "Ship the WAL of its pgbase:// sources continuously, from their next backup on, so that a loss costs seconds."),
-            ResourceField.optional("bandwidth", "SIZE", "Bandwidth limit per second, as in 10MB."),
-            ResourceField.optional(
+            optional("bandwidth", "SIZE", "Bandwidth limit per second, as in 10MB."),
+            optional(
                     "quota",
                     "SIZE",
                     "Upload limit over 30 days, as in 500GB; or none. Default: its policy's quota."),
-            ResourceField.optional(
+            optional(
                     "tag",
                     "TEXT",
                     "For an appliance: its tag, which selects its settings in a group restore. If it reports another tag, it is neither backed up nor restored."),
-            ResourceField.optional(
+            optional(
                     "retired",
-                    ResourceField.BOOLEAN_LABEL,
+                    BOOLEAN_LABEL,
                     "No longer backed up; its backups can be restored until they expire.")),
     OWNER(
             Resource.Type.OWNER,
             "owners",
             "Data owners: who sees, restores and certifies clients in the portal.",
             "finance --person ada --person mert --test-folder /srv/restore-tests",
-            ResourceField.optional(
+            optional(
                     "person",
                     "USER...",
                     "A user of role data-owner who acts for all clients with this owner. May be repeated."),
-            ResourceField.optional(
+            optional(
                     "testFolder",
                     "PATH",
                     "Where on these clients restore tests and copies go. Without it there are none."),
-            ResourceField.optional(
+            optional(
                     "testProgram",
                     "PROGRAM",
                     "In the folder hooks of these clients' agents: makes a container or a machine of each restore test.")),
@@ -263,64 +254,57 @@ public enum EditableResourceType {
             "contacts",
             "Contacts: whom to call when a site does not answer.",
             "machine-room --phone '+90 262 555 01 19' --site local",
-            ResourceField.required(
-                    "phone", "NUMBER", "The console shows it before anybody takes over."),
-            ResourceField.optional(
-                    "site", "SITE", "The site that they can check: local or dr. Default: both.")),
+            required("phone", "NUMBER", "The console shows it before anybody takes over."),
+            optional("site", "SITE", "The site that they can check: local or dr. Default: both.")),
 
     ALERT(
             Resource.Type.ALERT,
             "alerts",
             "Alerts: who is notified of problems, and how.",
             "ops --via mail --to ops@example.org --from backup@example.org --smtp mail.example.org:587",
-            ResourceField.required(
+            required(
                     "via",
                     "CHANNEL",
                     "mail, webhook, slack, teams or program. The URL of a webhook is its secret."),
-            ResourceField.optional("to", "ADDRESS...", "Mail: a recipient. May be repeated."),
-            ResourceField.optional("from", "ADDRESS", "Mail: its sender."),
-            ResourceField.optional(
-                    "smtp", "HOST:PORT", "Mail: the server. Each node must reach it."),
-            ResourceField.optional(
+            optional("to", "ADDRESS...", "Mail: a recipient. May be repeated."),
+            optional("from", "ADDRESS", "Mail: its sender."),
+            optional("smtp", "HOST:PORT", "Mail: the server. Each node must reach it."),
+            optional(
                     "tls",
                     "TLS",
                     "Mail: starttls, implicit or none. Default: implicit at port 465, else starttls."),
-            ResourceField.optional(
-                    "user", "USER", "Mail: the login name. The password is its secret."),
-            ResourceField.optional(
+            optional("user", "USER", "Mail: the login name. The password is its secret."),
+            optional(
                     "oauthTokenUrl",
                     "URL",
                     "Mail: log in with OAuth (XOAUTH2), with tokens from this endpoint. The alert's secret is then the client secret."),
-            ResourceField.optional("oauthClientId", "ID", "Mail: the client id for OAuth."),
-            ResourceField.optional(
+            optional("oauthClientId", "ID", "Mail: the client id for OAuth."),
+            optional(
                     "oauthScope",
                     "SCOPE",
                     "Mail: the scope for OAuth. Default: that of Exchange Online."),
-            ResourceField.optional(
+            optional(
                     "program",
                     "PROGRAM",
                     "Its name in the folder data/hooks of each node. It reads the message as JSON."),
-            ResourceField.optional(
+            optional(
                     "severity",
                     "SEVERITY",
                     "Minimum severity: warning or critical. Default: warning."),
-            ResourceField.optional("owner", "OWNER", "Only report this owner's clients."),
-            ResourceField.reference(
-                            "group", Resource.Type.GROUP, "Only report this group's clients.")
+            optional("owner", "OWNER", "Only report this owner's clients."),
+            reference("group", Resource.Type.GROUP, "Only report this group's clients.")
                     .asOptional(),
-            ResourceField.optional(
-                    "gather", "TIME", "How long to collect events into one message. Default: 1m."),
-            ResourceField.optional(
+            optional("gather", "TIME", "How long to collect events into one message. Default: 1m."),
+            optional(
                     "remind",
                     "TIME",
                     "Send problems again that are still open after this time; or off. Default: 1d."),
-            ResourceField.optional(
-                    "report", "PERIOD", "Also send the report: daily, or weekly on Mondays."),
-            ResourceField.optional(
+            optional("report", "PERIOD", "Also send the report: daily, or weekly on Mondays."),
+            optional(
                     "reportAt",
                     "TIME",
                     "When the report is sent, as in '07:00 Europe/Berlin'. Default: 07:00 UTC."),
-            ResourceField.optional(
+            optional(
                     "ownersAt",
                     "PLACE...",
                     "Data owners may have their own messages sent through this channel to a mail domain, or to URLs with this prefix: https://hooks.example.org/. May be repeated."));
@@ -365,12 +349,7 @@ public enum EditableResourceType {
 
     /** Returns the editable type for a resource type; empty if users cannot edit it. */
     public static Optional<EditableResourceType> of(Resource.Type type) {
-        for (EditableResourceType kind : values()) {
-            if (kind.type == type) {
-                return Optional.of(kind);
-            }
-        }
-        return Optional.empty();
+        return Arrays.stream(values()).filter(kind -> kind.type == type).findFirst();
     }
 
     public Resource.Type type() {
@@ -462,13 +441,10 @@ public enum EditableResourceType {
             Optional<Resource> old) {
         Map<String, String> info = new TreeMap<>();
         Map<String, String> optionalFields = new TreeMap<>();
-        old.ifPresent(o ->
-                o.optional()
-                        .forEach((key, value) -> {
-                            if (!key.startsWith(STORED_NOTE_PREFIX) && !key.equals(COMMENT_KEY)) {
-                                optionalFields.put(key, value);
-                            }
-                        }));
+        old.map(Resource::optional).ifPresent(optionalFields::putAll);
+        optionalFields
+                .keySet()
+                .removeIf(key -> key.startsWith(STORED_NOTE_PREFIX) || key.equals(COMMENT_KEY));
         if (!comment.isEmpty()) {
             optionalFields.put(COMMENT_KEY, comment);
         }

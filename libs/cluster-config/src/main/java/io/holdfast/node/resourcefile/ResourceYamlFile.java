@@ -81,11 +81,7 @@ public record ResourceYamlFile(List<Entry> entries) {
      */
     public static ResourceYamlFile parse(String name, String text) throws ConfigException {
         if (text.length() > MAX_CHARS || text.lines().anyMatch(l -> l.length() > MAX_LINE_CHARS)) {
-            throw new ConfigException(
-                    name,
-                    List.of(
-                            new ConfigException.Problem(
-                                    1, "is larger than 64 MiB, or has a line of 16 KiB")));
+            throw new ConfigException(name, 1, "is larger than 64 MiB, or has a line of 16 KiB");
         }
         List<ConfigException.Problem> problems = new ArrayList<>();
         YamlSection top =
@@ -120,14 +116,13 @@ public record ResourceYamlFile(List<Entry> entries) {
     public List<String> warnings(String file) {
         List<String> warnings = new ArrayList<>();
         for (Entry entry : entries) {
-            entry.values()
-                    .getOrDefault("source", "")
-                    .lines()
-                    .filter(JOINED_PATHS_PATTERN.asPredicate())
-                    .forEach(source ->
-                            warnings.add(
-                                    "%s:%s: source '%s' is read as one path. For several, use a list in YAML, or ';' between them in CSV."
-                                            .formatted(file, entry.line(), source)));
+            for (String source : entry.values().getOrDefault("source", "").lines().toList()) {
+                if (JOINED_PATHS_PATTERN.matcher(source).find()) {
+                    warnings.add(
+                            "%s:%s: source '%s' is read as one path. For several, use a list in YAML, or ';' between them in CSV."
+                                    .formatted(file, entry.line(), source));
+                }
+            }
         }
         return warnings;
     }
@@ -250,13 +245,8 @@ public record ResourceYamlFile(List<Entry> entries) {
         kind.fieldValues(resource)
                 .forEach((fieldKey, value) -> {
                     if (fieldKey.startsWith(EditableResourceType.NOTE_PREFIX)) {
-                        notes.add(
-                                new NodeTuple(
-                                        scalar(
-                                                fieldKey.substring(
-                                                        EditableResourceType.NOTE_PREFIX.length()),
-                                                false),
-                                        scalar(value, false)));
+                        String note = fieldKey.substring(EditableResourceType.NOTE_PREFIX.length());
+                        notes.add(new NodeTuple(scalar(note, false), scalar(value, false)));
                     } else {
                         fields.add(
                                 new NodeTuple(
