@@ -72,11 +72,11 @@ public record CertificationLabel(
 
     /** Describes what a test restored, such as {@code 12 files, 1.9 TB in 14 min}. */
     public static String testSummary(OwnerApi.RestoreTest test) {
-        return PageFormat.count(test.files(), "file")
-                + ", "
-                + Sizes.of(test.bytes())
-                + " in "
-                + PageFormat.duration(Math.max(100, test.millis()) / 1e3);
+        return "%s, %s in %s"
+                .formatted(
+                        PageFormat.count(test.files(), "file"),
+                        Sizes.of(test.bytes()),
+                        PageFormat.duration(Math.max(100, test.millis()) / 1e3));
     }
 
     public static String verdictText(OwnerApi.Verdict verdict) {

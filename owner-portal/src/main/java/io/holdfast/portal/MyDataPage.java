@@ -114,10 +114,12 @@ public record MyDataPage(List<Card> cards, Map<UUID, Row> jobs, int offset) {
                         .filter(card ->
                                 card.system().certification() != OwnerApi.Certification.CERTIFIED)
                         .count();
-        return restorable
-                + " of "
-                + PageFormat.count(cards.size(), "system")
-                + " can be restored."
-                + (open == 0 ? "" : " " + Counts.of(open, "is", "are") + " not certified yet.");
+        return "%s of %s can be restored.%s"
+                .formatted(
+                        restorable,
+                        PageFormat.count(cards.size(), "system"),
+                        open == 0
+                                ? ""
+                                : " " + Counts.of(open, "is", "are") + " not certified yet.");
     }
 }

@@ -343,23 +343,12 @@ public class OwnerRestoreController {
     HttpResponse<?> dryRunRestore(PortalRequest request, UUID id) {
         Choice choice = readChoice(request, id);
         List<String> names = selectedPaths(request, choice);
+        String root = choice.backup().root();
         return switch (request.field("where")) {
             case "missing" ->
-                    dryRun(
-                            request,
-                            choice,
-                            names,
-                            choice.system(),
-                            choice.backup().root(),
-                            Overwrite.NEVER);
+                    dryRun(request, choice, names, choice.system(), root, Overwrite.NEVER);
             case "replace" ->
-                    dryRun(
-                            request,
-                            choice,
-                            names,
-                            choice.system(),
-                            choice.backup().root(),
-                            Overwrite.ALWAYS);
+                    dryRun(request, choice, names, choice.system(), root, Overwrite.ALWAYS);
             case "other" ->
                     dryRunCopy(
                             request, choice, names, targetSystem(request, choice), OwnerApi.COPY);

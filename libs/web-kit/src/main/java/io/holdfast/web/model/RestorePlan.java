@@ -55,18 +55,10 @@ public record RestorePlan(
     /** Returns the equivalent {@code holdfast restore} command. */
     public String command() {
         PieceView piece = selection.piece();
+        String backup =
+                piece.piece() + (relativeFolder().isEmpty() ? "" : ":" + selection.folder());
         List<String> words =
-                new ArrayList<>(
-                        List.of(
-                                "restore",
-                                piece.piece()
-                                        + (relativeFolder().isEmpty()
-                                                ? ""
-                                                : ":" + selection.folder()),
-                                "--to",
-                                client,
-                                "--target",
-                                target));
+                new ArrayList<>(List.of("restore", backup, "--to", client, "--target", target));
         selection.absolutePaths().forEach(path -> words.addAll(List.of("--include", path)));
         if (overwrite != Overwrite.REFUSE) {
             words.addAll(List.of("--overwrite", overwrite.word()));

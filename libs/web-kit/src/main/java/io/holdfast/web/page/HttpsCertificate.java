@@ -44,11 +44,8 @@ public record HttpsCertificate(SslContext tls) {
                 return of(SslContextBuilder.forServer(secret, certificates));
             } catch (IOException | GeneralSecurityException e) {
                 warnings.accept(
-                        "The console shows the node's own certificate because the one in "
-                                + folder
-                                + " cannot be used: "
-                                + ErrorText.of(e)
-                                + ". Put cert.pem and its key.pem (PKCS #8) there, and restart the node");
+                        "The console shows the node's own certificate because the one in %s cannot be used: %s. Put cert.pem and its key.pem (PKCS #8) there, and restart the node"
+                                .formatted(folder, ErrorText.of(e)));
             }
         }
         return of(SslContextBuilder.forServer(fallback.keyManager()));

@@ -123,14 +123,9 @@ public final class ConsoleAuthenticator implements SessionResolver {
                                                 ? HttpStatus.TOO_MANY_REQUESTS
                                                 : HttpStatus.FORBIDDEN);
                     } catch (ApiException e) {
+                        String what = String.valueOf(e.getMessage()).replaceFirst("\\.$", "");
                         return renderError
-                                .apply(
-                                        ErrorPages.title(e)
-                                                + ". "
-                                                + String.valueOf(e.getMessage())
-                                                        .replaceFirst("\\.$", "")
-                                                + ". "
-                                                + e.next())
+                                .apply("%s. %s. %s".formatted(ErrorPages.title(e), what, e.next()))
                                 .status(e.kind().httpStatus());
                     }
                 });

@@ -8,6 +8,7 @@ import io.holdfast.node.cli.forms.FilledCommandForm;
 import io.holdfast.node.cli.forms.FormField;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.node.resourcefile.EditableResourceType;
+import io.holdfast.node.resourcefile.ResourceField;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -149,13 +150,12 @@ public record CommandForm(
             EditableResourceType kind, ResourceView resource) {
         Map<String, String> words = kind.fieldValues(resource.toResource());
         Map<String, String> present = new HashMap<>();
-        kind.fields()
-                .forEach(f -> {
-                    String value = words.getOrDefault(f.key(), "");
-                    present.put(
-                            f.optionName().substring(2),
-                            f.isBoolean() && !value.equals("true") ? "" : value);
-                });
+        for (ResourceField f : kind.fields()) {
+            String value = words.getOrDefault(f.key(), "");
+            present.put(
+                    f.optionName().substring(2),
+                    f.isBoolean() && !value.equals("true") ? "" : value);
+        }
         return present;
     }
 

@@ -106,27 +106,21 @@ class AdminPageController {
 
     @Post("/settings")
     HttpResponse<?> changeSettings(ConsoleRequest request) {
-        if (request.field("when").isEmpty()) {
+        String when = request.field("when");
+        String user = request.userName();
+        String reason = request.field("reason");
+        if (when.isEmpty()) {
+            String policy = request.field("policy");
             return saveSetting(
                     request,
-                    api ->
-                            api.ackPolicy(
-                                    new Requests.ChooseAckPolicy(
-                                            request.field("policy"),
-                                            request.userName(),
-                                            request.field("reason"))));
+                    api -> api.ackPolicy(new Requests.ChooseAckPolicy(policy, user, reason)));
         }
-
-        boolean on = !request.field("when").equals("off");
+        boolean on = !when.equals("off");
         return saveSetting(
                 request,
                 api ->
                         api.autoFailover(
-                                new Requests.AutoFailover(
-                                        on,
-                                        on ? request.field("when") : null,
-                                        request.userName(),
-                                        request.field("reason"))));
+                                new Requests.AutoFailover(on, on ? when : null, user, reason)));
     }
 
     private static HttpResponse<?> saveSetting(

@@ -34,16 +34,12 @@ public record KeysPage(
         resourcesByType
                 .apply(Resource.Type.DOMAIN_KEY)
                 .forEach(key -> clientCountsByKey.put(key.name(), 0));
-        resourcesByType
-                .apply(Resource.Type.CLIENT)
-                .forEach(c ->
-                        clientCountsByKey.merge(
-                                c.info()
-                                        .getOrDefault(
-                                                "domainKey",
-                                                ClusterFolderCreator.DEFAULT_DOMAIN_KEY),
-                                1,
-                                Integer::sum));
+        for (ResourceView client : resourcesByType.apply(Resource.Type.CLIENT)) {
+            String key =
+                    client.info()
+                            .getOrDefault("domainKey", ClusterFolderCreator.DEFAULT_DOMAIN_KEY);
+            clientCountsByKey.merge(key, 1, Integer::sum);
+        }
         return new KeysPage(
                 certificates.stream()
                         .sorted(

@@ -53,14 +53,14 @@ public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Ne
                 members.stream().map(Member::version).filter(Objects::nonNull).distinct().count();
         return new PageHeadline(
                 title,
-                SiteStatusSummary.capitalizedName(sites.active())
-                        + " is "
-                        + sites.statusLabel(sites.active())
-                        + "."
-                        + (versions > 1
-                                ? " The nodes run %s of Holdfast."
-                                        .formatted(PageFormat.count(versions, "version"))
-                                : ""));
+                "%s is %s.%s"
+                        .formatted(
+                                SiteStatusSummary.capitalizedName(sites.active()),
+                                sites.statusLabel(sites.active()),
+                                versions > 1
+                                        ? " The nodes run %s of Holdfast."
+                                                .formatted(PageFormat.count(versions, "version"))
+                                        : ""));
     }
 
     public String roleLabel(Member member) {

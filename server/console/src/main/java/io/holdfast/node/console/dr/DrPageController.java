@@ -112,13 +112,8 @@ class DrPageController {
             return request.redirect("/dr?show=move&wrong=word#move");
         }
         if (!DrFormSupport.isCurrentEpoch(request)) {
-            return request.redirect(
-                    PageLinks.to(
-                            "/dr",
-                            "move",
-                            switchover.latestRun().map(BackgroundTask.Run::id).orElse(null),
-                            "wrong",
-                            "epoch"));
+            UUID latest = switchover.latestRun().map(BackgroundTask.Run::id).orElse(null);
+            return request.redirect(PageLinks.to("/dr", "move", latest, "wrong", "epoch"));
         }
         NodeApi api = request.api();
         String name = request.userName();

@@ -116,18 +116,17 @@ public record StoragePage(
             return "The size of all backups is not known at the moment.";
         }
         long onDisk = there.stream().mapToLong(Store::packBytes).sum();
-        return "Backups of "
-                + Sizes.of(backups.get())
-                + " take "
-                + Sizes.of(onDisk)
-                + " on disk at "
-                + site
-                + (backups.get() == 0 || onDisk == 0
-                        ? "."
-                        : String.format(
-                                Locale.ROOT,
-                                ": %.1f to 1, after deduplication and compression.",
-                                (double) backups.get() / onDisk));
+        return "Backups of %s take %s on disk at %s%s"
+                .formatted(
+                        Sizes.of(backups.get()),
+                        Sizes.of(onDisk),
+                        site,
+                        backups.get() == 0 || onDisk == 0
+                                ? "."
+                                : String.format(
+                                        Locale.ROOT,
+                                        ": %.1f to 1, after deduplication and compression.",
+                                        (double) backups.get() / onDisk));
     }
 
     /** Returns the total size of all clients' backups; empty if any client's is unknown. */
@@ -154,10 +153,9 @@ public record StoragePage(
     /** Returns the status of garbage collection: what it waits for, and a line for each store. */
     public static List<ChecklistItem> gcChecklist(GcView gc) {
         List<ChecklistItem> lines = new ArrayList<>();
-        gc.waits()
-                .forEach(why ->
-                        lines.add(
-                                new ChecklistItem("wait", "Nothing is deleted for now", "", why)));
+        for (String why : gc.waits()) {
+            lines.add(new ChecklistItem("wait", "Nothing is deleted for now", "", why));
+        }
         for (GcView.Store store : gc.stores()) {
             String name = "Store " + store.endpoint() + " at " + store.site();
             long marked = store.marks().stream().mapToLong(GcView.Mark::bytes).sum();

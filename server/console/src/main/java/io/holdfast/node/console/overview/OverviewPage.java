@@ -134,22 +134,21 @@ public record OverviewPage(
     /** Returns the key figures below the title, at most four. */
     public List<Figure> figures() {
         List<Figure> figures = new ArrayList<>(List.of(riskFigure()));
-        periods().stream()
-                .limit(1)
-                .map(Period::outcomes)
-                .forEach(day ->
-                        figures.add(
-                                new Figure(
-                                        "/jobs?days=1",
-                                        "Good backups, 24 hours",
-                                        PageFormat.count(day.good()),
-                                        "of " + PageFormat.count(day.due()),
-                                        day.failed() + day.missed() > 0 ? "warn" : "soft",
-                                        PageFormat.count(day.failed())
-                                                + " failed, "
-                                                + PageFormat.count(day.missed())
-                                                + " missed"
-                                                + cancelledSuffix(day))));
+        if (!periods().isEmpty()) {
+            Outcomes day = periods().getFirst().outcomes();
+            figures.add(
+                    new Figure(
+                            "/jobs?days=1",
+                            "Good backups, 24 hours",
+                            PageFormat.count(day.good()),
+                            "of " + PageFormat.count(day.due()),
+                            day.failed() + day.missed() > 0 ? "warn" : "soft",
+                            "%s failed, %s missed%s"
+                                    .formatted(
+                                            PageFormat.count(day.failed()),
+                                            PageFormat.count(day.missed()),
+                                            cancelledSuffix(day))));
+        }
         if (!isSingleSite() && !status.mode().equals("DR")) {
             figures.add(rehearsalFigure());
         }
@@ -209,25 +208,13 @@ public record OverviewPage(
 
         if (rehearsals.isEmpty()) {
             return canViewAll
-                    ? new Figure(
-                            REHEARSALS_LINK,
-                            TAKEOVER_LABEL,
-                            "Unknown",
-                            "",
-                            "soft",
-                            "the rehearsals cannot be read")
-                    : new Figure(
-                            REHEARSALS_LINK,
-                            TAKEOVER_LABEL,
-                            "Not shown",
-                            "",
-                            "soft",
-                            "rehearsals require access to all clients");
+                    ? unmeasuredTakeover("Unknown", "soft", "the rehearsals cannot be read")
+                    : unmeasuredTakeover(
+                            "Not shown", "soft", "rehearsals require access to all clients");
         }
         List<OutlookView.Rehearsal> all = rehearsals.get();
         if (all.isEmpty()) {
-            return new Figure(
-                    REHEARSALS_LINK, TAKEOVER_LABEL, "Unknown", "", "soft", "never rehearsed");
+            return unmeasuredTakeover("Unknown", "soft", "never rehearsed");
         }
         return rehearsalFigure(all.getFirst());
     }
@@ -238,13 +225,7 @@ public record OverviewPage(
         Moment at = last.started();
         RehearsalCoverage coverage = last.coverage();
         if (millis == null || at == null || last.verdict() == RehearsalView.Verdict.FAILED) {
-            return new Figure(
-                    REHEARSALS_LINK,
-                    TAKEOVER_LABEL,
-                    "Unknown",
-                    "",
-                    "bad",
-                    "the last rehearsal failed");
+            return unmeasuredTakeover("Unknown", "bad", "the last rehearsal failed");
         }
         boolean covered =
                 coverage != null
@@ -327,5 +308,9 @@ public record OverviewPage(
                 .filter(c -> !c.retired())
                 .filter(filter)
                 .count();
+    }
+
+    private static Figure unmeasuredTakeover(String value, String tone, String reason) {
+        return new Figure(REHEARSALS_LINK, TAKEOVER_LABEL, value, "", tone, reason);
     }
 }

@@ -151,20 +151,11 @@ class RestorePageController {
         var _ = RestorableClients.of(request);
         RestoreJobPageModel tried = jobPageModel(request, id, uuidField(request, "next"), null);
         try {
-            return request.redirect(
-                    PageLinks.to(
-                            startJob(
-                                    request,
-                                    tried.confirmedPlan(
-                                            request.field("confirm")
-                                                    .strip()
-                                                    .equals(request.nodeInfo().cluster())),
-                                    false,
-                                    tried.next()),
-                            "bytes",
-                            tried.dryRunCounts()
-                                    .map(RestoreJobPageModel.Counted::bytes)
-                                    .orElse(null)));
+            boolean confirmed =
+                    request.field("confirm").strip().equals(request.nodeInfo().cluster());
+            String jobPage = startJob(request, tried.confirmedPlan(confirmed), false, tried.next());
+            Long bytes = tried.dryRunCounts().map(RestoreJobPageModel.Counted::bytes).orElse(null);
+            return request.redirect(PageLinks.to(jobPage, "bytes", bytes));
         } catch (ApiException e) {
             return request.render("restore/review", jobPageModel(request, id, tried.next(), e));
         }

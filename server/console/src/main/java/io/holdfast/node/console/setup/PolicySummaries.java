@@ -215,11 +215,12 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
                         : DayOfWeek.SUNDAY
                                 .plus(Integer.parseInt(cron.group(3)))
                                 .getDisplayName(TextStyle.FULL, Locale.ENGLISH);
-        return "every "
-                + day
-                + " at "
-                + LocalTime.of(Integer.parseInt(cron.group(2)), Integer.parseInt(cron.group(1)))
-                + zone;
+        return "every %s at %s%s"
+                .formatted(
+                        day,
+                        LocalTime.of(
+                                Integer.parseInt(cron.group(2)), Integer.parseInt(cron.group(1))),
+                        zone);
     }
 
     public String title() {

@@ -155,42 +155,34 @@ public record ReplicationTable(
                                         Collectors.mapping(
                                                 ClientResource::name, Collectors.toList())));
         List<Use> uses = new ArrayList<>();
-        resourcesByType
-                .apply("device")
-                .map(DeviceResource::of)
-                .forEach(d -> {
-                    List<String> own = stored.getOrDefault(d.name(), List.of());
-                    uses.add(
-                            new Use(
-                                    "device " + d.name(),
-                                    new Identifier(
-                                            d.storage(),
-                                            "WRITE",
-                                            List.of(
-                                                    new Identifier.Param.KeyValue("IP", d.ip()),
-                                                    new Identifier.Param.Positional("dedupe")),
-                                            d.location()),
-                                    own));
-                    // Also the storage address alone: its row is in use even if the media address
-                    // has none.
-                    uses.add(new Use("device " + d.name(), readIdentifier(d.storage(), ""), own));
-                });
-        resourcesByType
-                .apply("catalog")
-                .map(CatalogResource::of)
-                .filter(c -> !c.combined())
-                .forEach(c ->
-                        uses.add(
-                                new Use(
-                                        "catalog " + c.name(),
-                                        readIdentifier(c.address(), ""),
-                                        List.of())));
-        clients.forEach(c ->
+        for (DeviceResource d : resourcesByType.apply("device").map(DeviceResource::of).toList()) {
+            List<String> own = stored.getOrDefault(d.name(), List.of());
+            uses.add(
+                    new Use(
+                            "device " + d.name(),
+                            new Identifier(
+                                    d.storage(),
+                                    "WRITE",
+                                    List.of(
+                                            new Identifier.Param.KeyValue("IP", d.ip()),
+                                            new Identifier.Param.Positional("dedupe")),
+                                    d.location()),
+                            own));
+            // Also the storage address alone: its row is in use even if the media address
+            // has none.
+            uses.add(new Use("device " + d.name(), readIdentifier(d.storage(), ""), own));
+        }
+        for (CatalogResource c :
+                resourcesByType.apply("catalog").map(CatalogResource::of).toList()) {
+            if (!c.combined()) {
                 uses.add(
-                        new Use(
-                                "client " + c.name(),
-                                Source.input(c.address(), c.sourcePath(), List.of()),
-                                List.of(c.name()))));
+                        new Use("catalog " + c.name(), readIdentifier(c.address(), ""), List.of()));
+            }
+        }
+        for (ClientResource c : clients) {
+            Identifier input = Source.input(c.address(), c.sourcePath(), List.of());
+            uses.add(new Use("client " + c.name(), input, List.of(c.name())));
+        }
         return uses;
     }
 
@@ -263,15 +255,16 @@ public record ReplicationTable(
                 rewrites.stream()
                         .map(AddressResolution.Rewrite::rule)
                         .distinct()
-                        .map(rule ->
-                                rows.stream()
-                                        .filter(r ->
-                                                AddressResolver.describeRule(r.resource())
-                                                        .equals(rule))
-                                        .findFirst()
-                                        .map(r -> "row " + r.number())
-                                        .orElse("the DR address of " + rule))
+                        .map(this::ruleLabel)
                         .collect(Collectors.joining(" and "));
         return Counts.of(rewrites.size(), "address", "addresses") + " replaced, by " + by + ".";
+    }
+
+    private String ruleLabel(String rule) {
+        return rows.stream()
+                .filter(r -> AddressResolver.describeRule(r.resource()).equals(rule))
+                .findFirst()
+                .map(r -> "row " + r.number())
+                .orElse("the DR address of " + rule);
     }
 }

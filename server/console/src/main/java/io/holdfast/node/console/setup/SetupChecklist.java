@@ -152,20 +152,20 @@ public record SetupChecklist(List<Step> steps) {
                     name,
                     "/do/site/add?0=dr&back=/start");
         }
-        return drNodes.stream()
-                .filter(m -> !m.reachable())
-                .findFirst()
-                .map(m ->
-                        new Step(
-                                name,
-                                "Node " + m.node() + " at DR does not answer",
-                                false,
-                                "%s does not answer at %s. If it is new, paste its join command there and start it; this page notices it automatically."
-                                        .formatted(m.node(), m.address()),
-                                "node enrol",
-                                "New join command",
-                                PageLinks.to("/do/node/enrol", "0", m.node(), "back", "/start")))
-                .orElse(new Step(name, "", true, "Every node there answers.", "", "", ""));
+        for (StatusView.Member m : drNodes) {
+            if (!m.reachable()) {
+                return new Step(
+                        name,
+                        "Node " + m.node() + " at DR does not answer",
+                        false,
+                        "%s does not answer at %s. If it is new, paste its join command there and start it; this page notices it automatically."
+                                .formatted(m.node(), m.address()),
+                        "node enrol",
+                        "New join command",
+                        PageLinks.to("/do/node/enrol", "0", m.node(), "back", "/start"));
+            }
+        }
+        return new Step(name, "", true, "Every node there answers.", "", "", "");
     }
 
     private static Step rehearsalStep(String verdict, boolean possible) {
