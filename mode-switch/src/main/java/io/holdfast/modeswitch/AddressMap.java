@@ -95,10 +95,6 @@ public final class AddressMap {
         return rows;
     }
 
-    public List<ClientAddress> clients() {
-        return clients;
-    }
-
     /** The mapped local addresses that another mapping leads to. Only without such chains and cycles is rewriting idempotent. */
     public List<Endpoint> chainedAddresses() {
         return Stream.concat(
