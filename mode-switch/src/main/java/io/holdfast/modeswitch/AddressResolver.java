@@ -240,11 +240,8 @@ public final class AddressResolver {
         return new Unmapped(
                 address.toString(),
                 client.isPresent()
-                        ? "Refused "
-                                + who
-                                + ": it has no DR address, and the backup runs at DR. Wait until local is active again, or give it a stand-in: holdfast client enrol "
-                                + client.get()
-                                + " --dr-address HOST"
+                        ? "Refused %s: it has no DR address, and the backup runs at DR. Wait until local is active again, or give it a stand-in: holdfast client enrol %s --dr-address HOST"
+                                .formatted(who, client.get())
                         : "Refused "
                                 + address
                                 + ": no Replication row and no client's DR address maps it, and it is served at DR now. See: holdfast replication add"

@@ -194,11 +194,11 @@ public final class CronSchedule {
                 ERROR_SUBJECT,
                 text,
                 from,
-                "*, or a number from "
-                        + min
-                        + " to "
-                        + max
-                        + (names.isEmpty() ? "" : " or a name such as " + names.get(1)));
+                "*, or a number from %s to %s%s"
+                        .formatted(
+                                min,
+                                max,
+                                names.isEmpty() ? "" : " or a name such as " + names.get(1)));
     }
 
     /** Whether the schedule fires at most once a day. */

@@ -110,14 +110,7 @@ public record DomainKeyResource(
     /** Lists the slot names only, so that key material is never logged. */
     @Override
     public String toString() {
-        return "DomainKeyResource["
-                + name
-                + ", "
-                + domain
-                + ", "
-                + keyEpoch
-                + ", "
-                + slots.keySet()
-                + "]";
+        return "DomainKeyResource[%s, %s, %s, %s]"
+                .formatted(name, domain, keyEpoch, slots.keySet());
     }
 }

@@ -21,14 +21,13 @@ public final class FormatException extends IllegalArgumentException {
     /** Combines several problems in one text. The position and expected form come from the first. */
     FormatException(String subject, String text, java.util.List<FormatException> problems) {
         super(
-                "Not a valid "
-                        + subject
-                        + ", "
-                        + problems.size()
-                        + " problems:\n  - "
-                        + problems.stream()
-                                .map(FormatException::getMessage)
-                                .collect(java.util.stream.Collectors.joining("\n  - ")));
+                "Not a valid %s, %s problems:\n  - %s"
+                        .formatted(
+                                subject,
+                                problems.size(),
+                                problems.stream()
+                                        .map(FormatException::getMessage)
+                                        .collect(java.util.stream.Collectors.joining("\n  - "))));
         this.text = text;
         this.position = problems.getFirst().position();
         this.expected = problems.getFirst().expected();

@@ -52,11 +52,8 @@ public final class TextFiles {
         return IntStream.range(0, lines.size())
                 .filter(i -> tryDecodeUtf8(lines.get(i)).isEmpty())
                 .mapToObj(i ->
-                        file
-                                + ":"
-                                + (i + 1)
-                                + ": this line is not UTF-8 and was read as Windows-1252 (Western European)."
-                                + " If its letters are wrong, save the file as UTF-8; in Excel, as 'CSV UTF-8'.")
+                        "%s:%s: this line is not UTF-8 and was read as Windows-1252 (Western European). If its letters are wrong, save the file as UTF-8; in Excel, as 'CSV UTF-8'."
+                                .formatted(file, i + 1))
                 .findFirst();
     }
 

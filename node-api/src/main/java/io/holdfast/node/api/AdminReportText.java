@@ -147,11 +147,8 @@ public final class AdminReportText {
         List<String> lines = new ArrayList<>();
         lines.add(headline(report) + ".");
         lines.add(
-                "Period: "
-                        + period(report)
-                        + ", "
-                        + Counts.of(report.clients().size(), "client")
-                        + ".");
+                "Period: %s, %s."
+                        .formatted(period(report), Counts.of(report.clients().size(), "client")));
         lines.add(
                 "Backups: %s good (%s at both sites, %s with warnings); %s."
                         .formatted(
@@ -228,11 +225,8 @@ public final class AdminReportText {
                 .limit(maxClients)
                 .forEach(c ->
                         lines.add(
-                                "Client "
-                                        + c.name()
-                                        + ": "
-                                        + String.join("; ", findings(c))
-                                        + "."));
+                                "Client %s: %s."
+                                        .formatted(c.name(), String.join("; ", findings(c)))));
         if (troubled.size() > maxClients) {
             lines.add(
                     "And %s more. See: holdfast report"

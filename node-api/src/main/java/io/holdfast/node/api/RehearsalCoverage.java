@@ -19,11 +19,7 @@ public record RehearsalCoverage(int clients, int backedUp, int restored, int sur
     public static RehearsalCoverage of(RehearsalView report) {
         return new RehearsalCoverage(
                 report.clients().size(),
-                (int)
-                        report.clients().stream()
-                                .filter(client ->
-                                        client.fate().equals("GOES_ON") && client.agentAnswers())
-                                .count(),
+                countAnswering(report, "GOES_ON"),
                 (int)
                         report.samples().stream()
                                 .filter(sample ->
@@ -32,11 +28,14 @@ public record RehearsalCoverage(int clients, int backedUp, int restored, int sur
                                 .map(RehearsalView.Sample::client)
                                 .distinct()
                                 .count(),
-                (int)
-                        report.clients().stream()
-                                .filter(client ->
-                                        client.fate().equals("SUSPENDED") && client.agentAnswers())
-                                .count());
+                countAnswering(report, "SUSPENDED"));
+    }
+
+    private static int countAnswering(RehearsalView report, String fate) {
+        return (int)
+                report.clients().stream()
+                        .filter(client -> client.fate().equals(fate) && client.agentAnswers())
+                        .count();
     }
 
     /** Returns a summary such as {@code 2 of 3 clients could be backed up there, 1 was restored}. */

@@ -66,30 +66,28 @@ public final class RehearsalText {
 
     private static void appendClients(StringBuilder page, List<RehearsalView.Client> clients) {
         appendLine(page, "Clients");
-        clients.stream()
-                .limit(MAX_LIST_ITEMS)
-                .forEach(c -> {
-                    appendLine(
-                            page,
-                            "  %-20s %-12s %-9s %s",
-                            c.name(),
-                            c.critical() ? "critical" : "non-critical",
-                            c.fate(),
-                            c.reason().isEmpty()
-                                    ? "agent "
-                                            + orDash(c.agent())
-                                            + (c.agentAnswers() ? " answers" : " does not answer")
-                                    : abbreviate(c.reason()));
-                    c.identifiers()
-                            .forEach(i ->
-                                    appendLine(
-                                            page,
-                                            "      %s -> %s",
-                                            i.logical(),
-                                            i.physical() == null
-                                                    ? "REFUSED: " + abbreviate(orDash(i.refusal()))
-                                                    : i.physical()));
-                });
+        for (RehearsalView.Client c : clients.stream().limit(MAX_LIST_ITEMS).toList()) {
+            appendLine(
+                    page,
+                    "  %-20s %-12s %-9s %s",
+                    c.name(),
+                    c.critical() ? "critical" : "non-critical",
+                    c.fate(),
+                    c.reason().isEmpty()
+                            ? "agent "
+                                    + orDash(c.agent())
+                                    + (c.agentAnswers() ? " answers" : " does not answer")
+                            : abbreviate(c.reason()));
+            for (var i : c.identifiers()) {
+                appendLine(
+                        page,
+                        "      %s -> %s",
+                        i.logical(),
+                        i.physical() == null
+                                ? "REFUSED: " + abbreviate(orDash(i.refusal()))
+                                : i.physical());
+            }
+        }
         appendOmittedCount(page, clients.size());
     }
 
@@ -98,34 +96,32 @@ public final class RehearsalText {
         if (samples.isEmpty()) {
             appendLine(page, "  none: there is no protected backup yet");
         }
-        samples.stream()
-                .limit(MAX_LIST_ITEMS)
-                .forEach(s -> {
-                    appendLine(
-                            page,
-                            "  %s %-12s %s",
-                            s.problems().isEmpty() ? "intact " : "BROKEN ",
-                            s.client(),
-                            abbreviate(s.dataPiece()));
-                    appendLine(
-                            page,
-                            "          %s; %d bytes, %d hashes verified, %s",
-                            s.how().equals("RESTORED")
-                                    ? "restored by agent %s, %s files read back and discarded"
-                                            .formatted(orDash(s.agent()), s.files())
-                                    : "no agent with its key: encrypted chunks and manifest checked",
-                            s.bytes(),
-                            s.hashes(),
-                            formatMillis(s.millis()));
-                    Objects.requireNonNullElse(s.databases(), List.<RehearsalView.Database>of())
-                            .forEach(d ->
-                                    appendLine(
-                                            page,
-                                            "          %s: %s",
-                                            abbreviate(d.source()),
-                                            describeResult(d)));
-                    s.problems().forEach(p -> appendLine(page, "          ! %s", abbreviate(p)));
-                });
+        for (RehearsalView.Sample s : samples.stream().limit(MAX_LIST_ITEMS).toList()) {
+            appendLine(
+                    page,
+                    "  %s %-12s %s",
+                    s.problems().isEmpty() ? "intact " : "BROKEN ",
+                    s.client(),
+                    abbreviate(s.dataPiece()));
+            appendLine(
+                    page,
+                    "          %s; %d bytes, %d hashes verified, %s",
+                    s.how().equals("RESTORED")
+                            ? "restored by agent %s, %s files read back and discarded"
+                                    .formatted(orDash(s.agent()), s.files())
+                            : "no agent with its key: encrypted chunks and manifest checked",
+                    s.bytes(),
+                    s.hashes(),
+                    formatMillis(s.millis()));
+            Objects.requireNonNullElse(s.databases(), List.<RehearsalView.Database>of())
+                    .forEach(d ->
+                            appendLine(
+                                    page,
+                                    "          %s: %s",
+                                    abbreviate(d.source()),
+                                    describeResult(d)));
+            s.problems().forEach(p -> appendLine(page, "          ! %s", abbreviate(p)));
+        }
         appendOmittedCount(page, samples.size());
     }
 

@@ -182,14 +182,13 @@ public final class Requests {
                 String what, @Nullable Integer seconds, int min, int max) {
             if (seconds != null && (seconds < min || seconds > max)) {
                 throw ApiException.usage(
-                        "A "
-                                + what
-                                + " of "
-                                + formatSeconds(seconds)
-                                + (seconds > max ? " is longer than " : " is shorter than ")
-                                + formatSeconds(seconds > max ? max : min)
-                                + (seconds > max ? ", the longest" : ", the shortest")
-                                + " that a switchover accepts; nothing was started",
+                        "A %s of %s is %s than %s, the %s that a switchover accepts; nothing was started"
+                                .formatted(
+                                        what,
+                                        formatSeconds(seconds),
+                                        seconds > max ? "longer" : "shorter",
+                                        formatSeconds(seconds > max ? max : min),
+                                        seconds > max ? "longest" : "shortest"),
                         "See: holdfast switchover --help");
             }
         }
