@@ -160,11 +160,14 @@ public final class KeySlot {
             return open(slot, KEY_HEADER_BYTES, deriveSharedKey(holder, ephemeral, slot));
         } catch (AEADBadTagException | java.security.InvalidKeyException e) {
             throw new WrongKey(
-                    "Key slot with "
-                            + describe(content)
-                            + " is not for this key, or was changed; it was made for the key "
-                            + HexFormat.of()
-                                    .formatHex(slot, HEADER_BYTES + POINT_BYTES, KEY_HEADER_BYTES));
+                    "Key slot with %s is not for this key, or was changed; it was made for the key %s"
+                            .formatted(
+                                    describe(content),
+                                    HexFormat.of()
+                                            .formatHex(
+                                                    slot,
+                                                    HEADER_BYTES + POINT_BYTES,
+                                                    KEY_HEADER_BYTES)));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks P-256, HKDF or AES-GCM", e);
         }

@@ -276,12 +276,8 @@ public final class AgentServer implements AgentMain.Program {
             return name + PushedAgentLauncher.READY_MARKER + agent.endpoint();
         }
         Endpoint loopback = Endpoint.of(AgentConfig.LOOPBACK, agent.grpcServer.port());
-        return name
-                + " dials "
-                + config.servers()
-                + " and"
-                + PushedAgentLauncher.READY_MARKER
-                + loopback;
+        return "%s dials %s and%s%s"
+                .formatted(name, config.servers(), PushedAgentLauncher.READY_MARKER, loopback);
     }
 
     private static InetSocketAddress bindAddress(AgentConfig config) {

@@ -58,10 +58,8 @@ public final class SettingsAdapterFactory {
         } catch (NoSuchFileException e) {
             // No inline example: nodes turn double quotes in an agent's message into single ones.
             throw new IOException(
-                    "There is no "
-                            + file
-                            + ". Write into it a JSON object with the keys folder (where the settings are)"
-                            + " and tag (what kind of device this is); docs/devices.md has examples",
+                    "There is no %s. Write into it a JSON object with the keys folder (where the settings are) and tag (what kind of device this is); docs/devices.md has examples"
+                            .formatted(file),
                     e);
         } catch (FormatException e) {
             // Its message would quote the file, which may hold a password.

@@ -91,11 +91,11 @@ final class FailedFetches {
     String lostNodesMessage() {
         return "lacks nodes of manifests that neither the others nor the other site can supply, so it cannot tell what is garbage"
                 + (backupsMissingNodes.isEmpty()
-                        ? ""
-                        : ": those of " + backupsMissingNodes.summary())
-                + (backupsMissingNodes.isEmpty()
                         ? ". To repair: holdfast verify --heal"
-                        : ". To repair: holdfast verify --heal. " + backupsMissingNodes.remedy());
+                        : ": those of %s. To repair: holdfast verify --heal. %s"
+                                .formatted(
+                                        backupsMissingNodes.summary(),
+                                        backupsMissingNodes.remedy()));
     }
 
     /** Records that the piece was deferred because its client has no space left on this member. */

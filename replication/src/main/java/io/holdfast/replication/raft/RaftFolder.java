@@ -48,13 +48,11 @@ final class RaftFolder {
         long free = Files.getFileStore(folder).getUsableSpace();
         if (free < settings.freeSpaceMinBytes()) {
             throw new IOException(
-                    "The disk below "
-                            + folder
-                            + " has "
-                            + free / 1_000_000
-                            + " MB free, and the cluster state needs "
-                            + settings.freeSpaceMinBytes() / 1_000_000
-                            + " MB to go on. Free some, or make the disk larger, then start this node again; nothing is lost");
+                    "The disk below %s has %s MB free, and the cluster state needs %s MB to go on. Free some, or make the disk larger, then start this node again; nothing is lost"
+                            .formatted(
+                                    folder,
+                                    free / 1_000_000,
+                                    settings.freeSpaceMinBytes() / 1_000_000));
         }
     }
 

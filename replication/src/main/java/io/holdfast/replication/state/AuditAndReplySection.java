@@ -97,13 +97,8 @@ final class AuditAndReplySection extends ClusterStateSection {
                             dry ? "end dry run" : "end restore",
                             client,
                             job.state().isComplete() ? Deed.Result.DONE : Deed.Result.FAILED,
-                            "job "
-                                    + job.id()
-                                    + "; "
-                                    + job.state()
-                                    + "; "
-                                    + job.totals().files()
-                                    + " files");
+                            "job %s; %s; %s files"
+                                    .formatted(job.id(), job.state(), job.totals().files()));
             chain = chain.append(deed, nowMicros, nowMicros, sections.site.epoch);
         }
     }

@@ -32,10 +32,8 @@ public final class ClientKeysFile {
             bytes = InputFiles.read(file);
         } catch (NoSuchFileException e) {
             throw new IOException(
-                    "file "
-                            + file
-                            + " is missing: without the client's keys this agent can neither back"
-                            + " up nor restore. Copy it from the client's other agent, or add the client again",
+                    "file %s is missing: without the client's keys this agent can neither back up nor restore. Copy it from the client's other agent, or add the client again"
+                            .formatted(file),
                     e);
         }
         try {

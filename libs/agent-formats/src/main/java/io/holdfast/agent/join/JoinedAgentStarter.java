@@ -139,18 +139,16 @@ final class JoinedAgentStarter {
         if (!awaitReady(agent::isAlive)) {
             throw startFailure("tail " + log);
         }
-        return "It runs as process "
-                + agent.pid()
-                + (UnreadableFileExplainer.isRoot() ? "" : ", reads only what this user may,")
-                + " and logs to "
-                + log
-                + ".\nNothing starts it after a reboot, because "
-                + noSystemdReason
-                + ". Run this at boot:\n  "
-                + manualStartCommand()
-                + (UnreadableFileExplainer.isRoot()
-                        ? ""
-                        : "\nTo back up all files: stop it, ask for a new join command, and run that as root (sudo -i).");
+        return "It runs as process %s%s and logs to %s.\nNothing starts it after a reboot, because %s. Run this at boot:\n  %s%s"
+                .formatted(
+                        agent.pid(),
+                        UnreadableFileExplainer.isRoot() ? "" : ", reads only what this user may,",
+                        log,
+                        noSystemdReason,
+                        manualStartCommand(),
+                        UnreadableFileExplainer.isRoot()
+                                ? ""
+                                : "\nTo back up all files: stop it, ask for a new join command, and run that as root (sudo -i).");
     }
 
     private void stopPreviousAgent() throws IOException, InterruptedException {

@@ -214,11 +214,11 @@ public record MethodRollout(
     /** Who gets which version, for display. */
     public String plan() {
         return next.map(stage ->
-                        stage.version()
-                                + " for "
-                                + stage.percent()
-                                + " % of its clients"
-                                + current.map(v -> ", " + v + " for the others").orElse(""))
+                        "%s for %s %% of its clients%s"
+                                .formatted(
+                                        stage.version(),
+                                        stage.percent(),
+                                        current.map(v -> ", " + v + " for the others").orElse("")))
                 .or(() -> current.map(v -> v + " for all"))
                 .orElse(packages.isEmpty() ? "removed" : "no version is rolled out");
     }

@@ -84,12 +84,8 @@ final class PackLocationMapStore {
             return PackLocationMap.parse(bytes, pack).map;
         } catch (IOException e) {
             throw new StoreException.Corrupt(
-                    "Refused "
-                            + file
-                            + ": "
-                            + ErrorText.of(e)
-                            + ". "
-                            + BucketSettingsFile.REBUILD_ADVICE);
+                    "Refused %s: %s. %s"
+                            .formatted(file, ErrorText.of(e), BucketSettingsFile.REBUILD_ADVICE));
         }
     }
 

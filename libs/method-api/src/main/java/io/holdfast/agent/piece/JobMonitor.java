@@ -200,10 +200,8 @@ public final class JobMonitor {
 
     private static JobFailed limitExceededError(String limit) {
         return new JobFailed(
-                "The backup holds more than "
-                        + limit
-                        + ", which is more than its job reported: its client may be compromised."
-                        + " What was restored stays. If you trust it, restore its folders one by one");
+                "The backup holds more than %s, which is more than its job reported: its client may be compromised. What was restored stays. If you trust it, restore its folders one by one"
+                        .formatted(limit));
     }
 
     /** Counts one disk block per hole of a sparse file, since the data between two holes occupies at least a block. */
@@ -355,11 +353,11 @@ public final class JobMonitor {
     private static String abbreviate(String text) {
         return text.length() <= MAX_CHARS
                 ? text
-                : text.substring(0, MAX_CHARS / 2)
-                        + "... ("
-                        + text.length()
-                        + " characters) ..."
-                        + text.substring(text.length() - MAX_CHARS / 4);
+                : "%s... (%s characters) ...%s"
+                        .formatted(
+                                text.substring(0, MAX_CHARS / 2),
+                                text.length(),
+                                text.substring(text.length() - MAX_CHARS / 4));
     }
 
     /** How many warnings were logged. */

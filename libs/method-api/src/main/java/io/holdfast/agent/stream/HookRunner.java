@@ -146,13 +146,13 @@ public final class HookRunner {
         }
         if (process.exitValue() != 0) {
             throw new IOException(
-                    "Program "
-                            + name
-                            + " failed with exit code "
-                            + process.exitValue()
-                            + (hookOutput.lastLine().isEmpty()
-                                    ? ""
-                                    : ": " + hookOutput.lastLine()));
+                    "Program %s failed with exit code %s%s"
+                            .formatted(
+                                    name,
+                                    process.exitValue(),
+                                    hookOutput.lastLine().isEmpty()
+                                            ? ""
+                                            : ": " + hookOutput.lastLine()));
         }
     }
 

@@ -71,8 +71,7 @@ final class MariaDbStagingSwap {
         List<String> keys = server.queryNames(monitor, target, INBOUND_KEYS_QUERY);
         if (!keys.isEmpty()) {
             throw new JobFailed(
-                    ("Database %s is unchanged: replacing it would break foreign keys of other databases:"
-                                    + " %s. Restore under another name; or drop these keys, restore, and add them again")
+                    "Database %s is unchanged: replacing it would break foreign keys of other databases: %s. Restore under another name; or drop these keys, restore, and add them again"
                             .formatted(target, NameListFormat.abbreviate(keys)));
         }
     }
@@ -249,11 +248,8 @@ final class MariaDbStagingSwap {
         return server.queryRows(
                 uncancellable,
                 database,
-                "SELECT HEX(table_name), HEX(column_name), HEX(column_default) FROM information_schema.columns"
-                        + " WHERE table_schema = DATABASE() AND LOCATE('`"
-                        + database
-                        + "`.', column_default)"
-                        + " AND table_name NOT IN (SELECT table_name FROM information_schema.views WHERE table_schema = DATABASE())");
+                "SELECT HEX(table_name), HEX(column_name), HEX(column_default) FROM information_schema.columns WHERE table_schema = DATABASE() AND LOCATE('`%s`.', column_default) AND table_name NOT IN (SELECT table_name FROM information_schema.views WHERE table_schema = DATABASE())"
+                        .formatted(database));
     }
 
     /** A table that has moved still names its sequences at their old place, and cannot be opened unless they are there. */

@@ -140,10 +140,10 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
             List<String> statements =
                     functions.stream()
                             .map(name ->
-                                    "ALTER FUNCTION "
-                                            + MariaDbClientRunner.quoteIdentifier(name)
-                                            + " SQL SECURITY "
-                                            + security)
+                                    "ALTER FUNCTION %s SQL SECURITY %s"
+                                            .formatted(
+                                                    MariaDbClientRunner.quoteIdentifier(name),
+                                                    security))
                             .toList();
             server.sql(
                     monitor,

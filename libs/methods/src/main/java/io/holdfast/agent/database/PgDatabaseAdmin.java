@@ -129,10 +129,10 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
     void renameTo(JobMonitor monitor, PgDatabaseAdmin target) throws IOException {
         postgres.sql(
                 monitor,
-                "ALTER DATABASE "
-                        + PgClientRunner.quoteIdentifier(name)
-                        + " RENAME TO "
-                        + PgClientRunner.quoteIdentifier(target.name()));
+                "ALTER DATABASE %s RENAME TO %s"
+                        .formatted(
+                                PgClientRunner.quoteIdentifier(name),
+                                PgClientRunner.quoteIdentifier(target.name())));
     }
 
     /**

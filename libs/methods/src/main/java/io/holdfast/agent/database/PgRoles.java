@@ -121,25 +121,23 @@ final class PgRoles {
         if (!existing.has(name)) {
             missingRoles.add(PgClientRunner.quoteIdentifier(name));
             role.list("statements").forEach(statement -> statements.add(statement.string()));
+            String passwordHint =
+                    ", but without a password. To set one: ALTER ROLE %s PASSWORD '...'"
+                            .formatted(quoteIfNeeded(name));
             warnings.add(
-                    "Role "
-                            + quoteIfNeeded(name)
-                            + " is missing on this server: the restore creates it with its attributes, memberships and settings"
-                            + (role.bool("login")
-                                    ? ", but without a password. To set one: ALTER ROLE "
-                                            + quoteIfNeeded(name)
-                                            + " PASSWORD '...'"
-                                    : ""));
+                    "Role %s is missing on this server: the restore creates it with its attributes, memberships and settings%s"
+                            .formatted(
+                                    quoteIfNeeded(name), role.bool("login") ? passwordHint : ""));
         }
         for (JsonView membership : role.list("groups")) {
             String group = membership.string("name");
             if (!existing.has(name) || !existing.has(group)) {
                 statements.add(
-                        "GRANT "
-                                + PgClientRunner.quoteIdentifier(group)
-                                + " TO "
-                                + PgClientRunner.quoteIdentifier(name)
-                                + grantOptions(membership));
+                        "GRANT %s TO %s%s"
+                                .formatted(
+                                        PgClientRunner.quoteIdentifier(group),
+                                        PgClientRunner.quoteIdentifier(name),
+                                        grantOptions(membership)));
             } else if (existing.list(name).stream()
                     .noneMatch(held -> held.string().equals(group))) {
                 // It may have been revoked on purpose.

@@ -114,8 +114,7 @@ final class PitrLogs {
                 (ofShipped.isPresent() ? ofShipped : stored.folder(BEFORE_FOLDER))
                         .orElseThrow(() ->
                                 JobFailed.refusal(
-                                        "This backup has no logs; nothing was restored. It is the first one, or"
-                                                + " its job's log says why. Omit --until, and choose a backup with --at"));
+                                        "This backup has no logs; nothing was restored. It is the first one, or its job's log says why. Omit --until, and choose a backup with --at"));
         Instant first = endTime(before);
         Instant last = endTime(stored);
         if (until.get().isBefore(first) || until.get().isAfter(last)) {

@@ -35,12 +35,11 @@ public record PrivilegedFileCounts(long programs, long devices) {
         if (equals(NONE)) {
             return "";
         }
-        return "The backup is from another machine or a revoked client, and contains "
-                + programs
-                + (programs == 1 ? " file" : " files")
-                + " with set-uid, set-gid or capabilities, and "
-                + devices
-                + (devices == 1 ? " device" : " devices")
-                + ": keep users out of the target unless you trust it";
+        return "The backup is from another machine or a revoked client, and contains %s%s with set-uid, set-gid or capabilities, and %s%s: keep users out of the target unless you trust it"
+                .formatted(
+                        programs,
+                        programs == 1 ? " file" : " files",
+                        devices,
+                        devices == 1 ? " device" : " devices");
     }
 }

@@ -62,16 +62,14 @@ final class RestoreFolderManager extends FolderHandles {
                             || !SymlinkPolicy.hasTrustedOwner(stat)
                             || resolver.isAtSymlinkLimit()) {
                         throw JobFailed.refusal(
-                                "Target "
-                                        + PathBytes.text(path)
-                                        + " leads through the symlink "
-                                        + PathBytes.text(name)
-                                        + " of user "
-                                        + Integer.toUnsignedString(stat.uid())
-                                        + (guarded
-                                                ? ""
-                                                : ", in a place that other users can change")
-                                        + "; nothing was restored. Name the real folder");
+                                "Target %s leads through the symlink %s of user %s%s; nothing was restored. Name the real folder"
+                                        .formatted(
+                                                PathBytes.text(path),
+                                                PathBytes.text(name),
+                                                Integer.toUnsignedString(stat.uid()),
+                                                guarded
+                                                        ? ""
+                                                        : ", in a place that other users can change"));
                     }
                     trace.follow(resolver.follow(name));
                 } else {

@@ -110,11 +110,7 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
         String source = piece.root();
         String named = piece.clientName() + ":" + source + (source.endsWith("/") ? "" : "/") + path;
         return JobFailed.refusal(
-                path
-                        + " is not in the backup; nothing was restored. List it with: holdfast ls "
-                        + piece.piece()
-                        + ", or search the other backups: holdfast versions '"
-                        + named.replace("'", "'\\''")
-                        + "'");
+                "%s is not in the backup; nothing was restored. List it with: holdfast ls %s, or search the other backups: holdfast versions '%s'"
+                        .formatted(path, piece.piece(), named.replace("'", "'\\''")));
     }
 }

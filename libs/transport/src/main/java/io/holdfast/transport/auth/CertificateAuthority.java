@@ -234,12 +234,11 @@ public final class CertificateAuthority {
                         identity.isDeputy()
                                 ? certificate().getSubjectX500Principal()
                                 : new X500Principal(
-                                        "CN=issuer of "
-                                                + identity.scope().word()
-                                                + " "
-                                                + sanitizeName(identity.id())
-                                                + ", O=holdfast "
-                                                + cluster),
+                                        "CN=issuer of %s %s, O=holdfast %s"
+                                                .formatted(
+                                                        identity.scope().word(),
+                                                        sanitizeName(identity.id()),
+                                                        cluster)),
                         subject,
                         notBefore,
                         clampToOwnExpiry(notAfter),
@@ -467,12 +466,8 @@ public final class CertificateAuthority {
                         Date.from(notBefore),
                         Date.from(clampToOwnExpiry(notAfter)),
                         new X500Principal(
-                                "CN="
-                                        + sanitizeName(role)
-                                        + " "
-                                        + sanitizeName(id)
-                                        + ", O=holdfast "
-                                        + cluster),
+                                "CN=%s %s, O=holdfast %s"
+                                        .formatted(sanitizeName(role), sanitizeName(id), cluster)),
                         publicKey);
         List<GeneralName> names =
                 new ArrayList<>(uris(identity.uri(), role.equals(PeerIdentity.OPERATOR_ROLE)));

@@ -47,11 +47,8 @@ public final class EncryptedKeyFile {
     private static final String KEYRING_LABEL = "HOLDFAST KEYRING";
     private static final Pattern KEYRING_BLOCK =
             Pattern.compile(
-                    "-----BEGIN "
-                            + KEYRING_LABEL
-                            + "-----([^-]*)-----END "
-                            + KEYRING_LABEL
-                            + "-----");
+                    "-----BEGIN %s-----([^-]*)-----END %s-----"
+                            .formatted(KEYRING_LABEL, KEYRING_LABEL));
     static final String PEM_LABEL = "HOLDFAST SEALED KEY";
 
     private static final int MAGIC = 0x4846534b;
