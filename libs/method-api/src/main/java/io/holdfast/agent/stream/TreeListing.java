@@ -1,5 +1,6 @@
 package io.holdfast.agent.stream;
 
+import com.google.common.primitives.Bytes;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.chunk.Timestamp;
@@ -9,6 +10,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /** The files and folders of a remote tree, in the order of a manifest: depth first, and by name as bytes. Not thread-safe. */
 public final class TreeListing {
@@ -31,13 +33,12 @@ public final class TreeListing {
         }
 
         byte[] name() {
-            String path = path();
-            return path.substring(path.lastIndexOf('/') + 1).getBytes(StandardCharsets.UTF_8);
+            return Arrays.copyOfRange(key, Bytes.lastIndexOf(key, (byte) 0) + 1, key.length);
         }
 
         /** Returns the nesting depth; 0 for an item in the top folder. */
         int depth() {
-            return (int) path().chars().filter(c -> c == '/').count();
+            return (int) IntStream.range(0, key.length).filter(i -> key[i] == 0).count();
         }
     }
 
