@@ -2,14 +2,12 @@ package io.holdfast.reader;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.math.LongMath;
 import com.google.common.primitives.Bytes;
 import io.holdfast.agent.orders.FileNameSearchPattern;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.tree.TreeDiff;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.chunk.Timestamp;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.PathEscaper;
 import io.holdfast.node.api.FoundView;
@@ -25,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,21 +39,11 @@ public final class ManifestSearch {
     private int clientsSearched;
     private int backupsSearched;
 
-    /** Opens backups. The search does not close them. */
-    public interface Opener {
-        /** Returns a reader for the backup's manifest. */
-        PieceReader open(PieceView backup) throws IOException;
-    }
-
     private record VersionKey(boolean folder, long size, long mtimeMicros, long contentId) {
         static VersionKey of(ManifestEntry entry) {
-            Timestamp time = entry.attributes().modified();
+            long modified = entry.attributes().modified().micros();
             return new VersionKey(
-                    entry.subtree().isPresent(),
-                    entry.size(),
-                    LongMath.saturatedAdd(
-                            TimeUnit.SECONDS.toMicros(time.seconds()), time.nanos() / 1000),
-                    entry.contentId());
+                    entry.subtree().isPresent(), entry.size(), modified, entry.contentId());
         }
     }
 
@@ -122,8 +109,9 @@ public final class ManifestSearch {
         this.pattern = pattern;
     }
 
-    /** Searches one client's backups, which come newest first. */
-    public void searchClient(List<PieceView> clientBackups, Opener opener) throws IOException {
+    /** Searches one client's backups, which come newest first. It does not close what it opens. */
+    public void searchClient(List<PieceView> clientBackups, BackupNamespace.Opener opener)
+            throws IOException {
         Map<String, Match> byPath = new HashMap<>();
         PieceReader before = null;
         for (PieceView backup : clientBackups.reversed()) {
@@ -150,22 +138,20 @@ public final class ManifestSearch {
 
     /** Returns the results: exact matches first, then the most recently modified. */
     public FoundView results(int limit) {
-        return new FoundView(
+        Comparator<Match> bestFirst =
+                Comparator.comparing((Match match) -> match.fit)
+                        .thenComparingLong(
+                                match -> -match.versions.firstEntry().getKey().mtimeMicros())
+                        .thenComparing(match -> match.client + match.path);
+        List<FoundView.Hit> hits =
                 matches.stream()
                         .filter(match -> !match.versions.isEmpty())
-                        .sorted(
-                                Comparator.<Match, FileNameSearchPattern.Fit>comparing(
-                                                match -> match.fit)
-                                        .thenComparingLong(match ->
-                                                -match.versions.firstEntry().getKey().mtimeMicros())
-                                        .thenComparing(match -> match.client + match.path))
+                        .sorted(bestFirst)
                         .limit(limit)
                         .map(Match::toHit)
-                        .toList(),
-                matches.size(),
-                clientsSearched,
-                backupsSearched,
-                List.copyOf(gaps));
+                        .toList();
+        return new FoundView(
+                hits, matches.size(), clientsSearched, backupsSearched, List.copyOf(gaps));
     }
 
     private final class Changes implements TreeDiff.Sink {
