@@ -176,11 +176,8 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
         Channel oldest = open.size() > MAX_CONNECTIONS_TO_AGENT ? open.poll() : null;
         if (oldest != null) {
             REFUSAL_LOG.warn(
-                    "Closed a connection of "
-                            + agent
-                            + ": it keeps "
-                            + MAX_CONNECTIONS_TO_AGENT
-                            + " newer ones open");
+                    "Closed a connection of %s: it keeps %s newer ones open"
+                            .formatted(agent, MAX_CONNECTIONS_TO_AGENT));
             closeNow(oldest);
         }
     }

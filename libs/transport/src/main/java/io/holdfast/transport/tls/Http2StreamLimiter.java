@@ -33,11 +33,8 @@ final class Http2StreamLimiter extends Http2ConnectionAdapter {
         if (usage.streams().incrementAndGet() > MAX_STREAMS && !disconnected) {
             disconnected = true;
             REFUSAL_LOG.warn(
-                    "Closed a connection of "
-                            + peer
-                            + ": it has left "
-                            + MAX_STREAMS
-                            + " calls open");
+                    "Closed a connection of %s: it has left %s calls open"
+                            .formatted(peer, MAX_STREAMS));
             BoundedTlsNegotiator.closeNow(channel);
         }
     }

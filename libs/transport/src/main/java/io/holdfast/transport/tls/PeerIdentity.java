@@ -157,14 +157,8 @@ public record PeerIdentity(UUID cluster, String role, String id) {
         if (!roles.contains(peer.role())) {
             throw PeerAuthInterceptor.forbidden(
                     peer,
-                    "Refused "
-                            + peer.role()
-                            + " "
-                            + peer.id()
-                            + ": "
-                            + operation
-                            + " is for "
-                            + roles,
+                    "Refused %s %s: %s is for %s"
+                            .formatted(peer.role(), peer.id(), operation, roles),
                     PeerAuthInterceptor.ALARMS.get());
         }
         return peer;
