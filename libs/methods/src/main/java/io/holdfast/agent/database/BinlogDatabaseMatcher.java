@@ -1,8 +1,5 @@
 package io.holdfast.agent.database;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.holdfast.agent.piece.JobFailed;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -26,7 +23,7 @@ final class BinlogDatabaseMatcher {
     private final Pattern qualifierPattern;
 
     BinlogDatabaseMatcher(String name) {
-        this.rawName = new String(name.getBytes(UTF_8), ISO_8859_1);
+        this.rawName = LineFilterStream.toRaw(name);
         this.qualifierPattern = MariaDbDumpRewriter.qualifierPattern(name);
     }
 

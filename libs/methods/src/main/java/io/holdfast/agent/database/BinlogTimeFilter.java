@@ -1,8 +1,5 @@
 package io.holdfast.agent.database;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.holdfast.agent.piece.JobFailed;
 import java.io.EOFException;
 import java.io.IOException;
@@ -175,9 +172,7 @@ final class BinlogTimeFilter {
     }
 
     private static String printable(String statement) {
-        return new String(statement.getBytes(ISO_8859_1), UTF_8)
-                .replaceAll("[\\s\\p{Cc}]+", " ")
-                .strip();
+        return LineFilterStream.fromRaw(statement).replaceAll("[\\s\\p{Cc}]+", " ").strip();
     }
 
     /** A log file and the transactions to replay from it. */

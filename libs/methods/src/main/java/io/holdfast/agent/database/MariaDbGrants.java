@@ -1,5 +1,7 @@
 package io.holdfast.agent.database;
 
+import static io.holdfast.agent.database.MariaDbClientRunner.quoteIdentifier;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -47,7 +49,7 @@ final class MariaDbGrants {
     /** Whether the privilege is global, and not partially revoked for the database. */
     boolean hasGlobal(String privilege, String database) {
         return filterByTarget(grants, WILDCARD, WILDCARD).anyMatch(grant -> grant.has(privilege))
-                && filterByTarget(revokes, MariaDbClientRunner.quoteIdentifier(database), WILDCARD)
+                && filterByTarget(revokes, quoteIdentifier(database), WILDCARD)
                         .noneMatch(grant -> grant.has(privilege));
     }
 
@@ -73,10 +75,7 @@ final class MariaDbGrants {
 
     boolean hasOnTable(String privilege, String database, String table) {
         return hasOnDatabase(privilege, database)
-                || filterByTarget(
-                                grants,
-                                MariaDbClientRunner.quoteIdentifier(database),
-                                MariaDbClientRunner.quoteIdentifier(table))
+                || filterByTarget(grants, quoteIdentifier(database), quoteIdentifier(table))
                         .anyMatch(grant -> grant.has(privilege));
     }
 
@@ -85,7 +84,7 @@ final class MariaDbGrants {
      * by it.
      */
     String grantPattern(String database) {
-        String quoted = MariaDbClientRunner.quoteIdentifier(database);
+        String quoted = quoteIdentifier(database);
         return grants.stream()
                 .filter(grant -> grant.table().equals(WILDCARD))
                 .map(Grant::database)

@@ -32,6 +32,8 @@ final class MariaDbRestore {
     private final JobMonitor monitor;
     private final String target;
     private final String stagingDatabase;
+    private final MariaDbStoredCodeDao staged;
+    private final MariaDbRestoreWarnings caveats;
     private final MariaDbFailedObjects failures;
 
     MariaDbRestore(
@@ -46,6 +48,8 @@ final class MariaDbRestore {
         this.monitor = dump.monitor();
         this.target = output.location();
         this.stagingDatabase = undoLog.temporaryName("new");
+        this.staged = new MariaDbStoredCodeDao(server, stagingDatabase, monitor);
+        this.caveats = new MariaDbRestoreWarnings(server, stagingDatabase, monitor);
         this.failures = new MariaDbFailedObjects(target, output.has(RestoreUndoLog.SKIP_FAILED));
     }
 
@@ -90,8 +94,6 @@ final class MariaDbRestore {
         boolean renamed = !target.equals(original);
         List<MariaDbCodeDefinition> code =
                 codeForTarget(views, renamed ? Change.DISABLE : Change.WAKE);
-        MariaDbRestoreWarnings caveats =
-                new MariaDbRestoreWarnings(server, stagingDatabase, monitor);
         String more =
                 (renamed ? caveats.disabledEvents() + caveats.warnOfReferencesTo(original) : "")
                         + caveats.warnOfMissingDefiners();
@@ -142,11 +144,10 @@ final class MariaDbRestore {
                         failure -> handleFailure(loadFilter.objectAtLine(failure.line()), failure),
                         _ -> {});
 
-        MariaDbStoredCodeDao code = new MariaDbStoredCodeDao(server, stagingDatabase, monitor);
         Set<String> tables = new HashSet<>(server.tables(monitor, stagingDatabase));
         List<MariaDbObject> incomplete =
                 failures.objects().stream().filter(object -> object.kind() == Kind.TABLE).toList();
-        code.drop(incomplete);
+        staged.drop(incomplete);
         if (!incomplete.isEmpty() && server.tables(monitor, stagingDatabase).isEmpty()) {
             throw new JobFailed(
                     "Nothing was restored, because no table can be created: "
@@ -161,7 +162,7 @@ final class MariaDbRestore {
                                         MariaDbViewRewriter.renameDatabase(
                                                 sql, original, stagingDatabase, tables)))
                         .toList();
-        code.create(views, failures);
+        staged.create(views, failures);
         return views;
     }
 
@@ -208,14 +209,12 @@ final class MariaDbRestore {
             }
             List<MariaDbCodeDefinition> before = stagedViews();
             MariaDbBinlogs.replay(server, loader, base, original, stagingDatabase, until);
-            new MariaDbRestoreWarnings(server, stagingDatabase, monitor)
-                    .warnOfEventsAlteredInLogs();
+            caveats.warnOfEventsAlteredInLogs();
             return viewsAfterLogs(dumped, before);
         }
     }
 
     private List<MariaDbCodeDefinition> stagedViews() throws IOException {
-        MariaDbStoredCodeDao staged = new MariaDbStoredCodeDao(server, stagingDatabase, monitor);
         return staged.read(staged.list().stream().filter(one -> one.kind() == Kind.VIEW).toList())
                 .definitions();
     }
@@ -224,8 +223,7 @@ final class MariaDbRestore {
     private List<MariaDbCodeDefinition> viewsAfterLogs(
             List<MariaDbCodeDefinition> dumped, List<MariaDbCodeDefinition> before)
             throws IOException {
-        List<String> invalid =
-                new MariaDbRestoreWarnings(server, stagingDatabase, monitor).invalidViews();
+        List<String> invalid = caveats.invalidViews();
         List<MariaDbCodeDefinition> views = new ArrayList<>();
         for (MariaDbCodeDefinition view : stagedViews()) {
             Optional<MariaDbCodeDefinition> unchanged =
@@ -250,7 +248,6 @@ final class MariaDbRestore {
      */
     private List<MariaDbCodeDefinition> codeForTarget(
             List<MariaDbCodeDefinition> known, Change events) throws IOException {
-        MariaDbStoredCodeDao staged = new MariaDbStoredCodeDao(server, stagingDatabase, monitor);
         List<MariaDbObject> unknown = new ArrayList<>(staged.list());
         List<MariaDbCodeDefinition> code = new ArrayList<>();
         for (MariaDbCodeDefinition one : known) {

@@ -1,5 +1,6 @@
 package io.holdfast.agent.database;
 
+import static io.holdfast.agent.database.MariaDbClientRunner.quoteIdentifier;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.piece.JobMonitor;
@@ -67,20 +68,14 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
                         database,
                         "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'VIEW' ORDER BY 1");
         // Preparing checks the definer's privileges, and runs nothing.
+        var runner = new MariaDbScriptRunner(server, database, monitor);
         return List.copyOf(
-                new MariaDbScriptRunner(server, database, monitor)
-                        .runEach(
-                                views,
-                                view ->
-                                        "SET @query = _utf8mb4 x'%s'; PREPARE probe FROM @query;"
-                                                .formatted(
-                                                        hex(
-                                                                "SELECT * FROM "
-                                                                        + MariaDbClientRunner
-                                                                                .quoteIdentifier(
-                                                                                        view))))
-                        .failures()
-                        .keySet());
+                runner.runEach(views, MariaDbRestoreWarnings::probeSql).failures().keySet());
+    }
+
+    private static String probeSql(String view) {
+        return "SET @query = _utf8mb4 x'%s'; PREPARE probe FROM @query;"
+                .formatted(hex("SELECT * FROM " + quoteIdentifier(view)));
     }
 
     /** Returns a suffix for the outcome message. Never throws, because the restore has already succeeded. */

@@ -65,7 +65,7 @@ final class MariaDbRowDumper extends BlockInputStream {
         this.clientOutput = clientOutput;
         this.tables = tables;
         this.insertPrefixes =
-                tables.stream().map(one -> toLatin1(one.insertPrefix().getBytes(UTF_8))).toList();
+                tables.stream().map(one -> LineFilterStream.toRaw(one.insertPrefix())).toList();
     }
 
     /**
@@ -93,17 +93,11 @@ final class MariaDbRowDumper extends BlockInputStream {
         try {
             rows.out.append(rows.readLogPosition());
             // Dumped after the snapshot began, so that no sequence lags behind the rows.
-            rows.out.append(
-                    definitions(server, database, monitor, "--routines", "--skip-triggers"));
-            rows.trailer =
-                    "SET autocommit = 1;\n"
-                            + definitions(
-                                    server,
-                                    database,
-                                    monitor,
-                                    "--no-create-info",
-                                    "--triggers",
-                                    "--events");
+            ExternalProgram dumper = server.dumpCommand().and("--no-data", "--skip-lock-tables");
+            ExternalProgram before = dumper.and("--routines", "--skip-triggers");
+            ExternalProgram after = dumper.and("--no-create-info", "--triggers", "--events");
+            rows.out.append(definitions(before, database, monitor));
+            rows.trailer = "SET autocommit = 1;\n" + definitions(after, database, monitor);
             if (!MariaDbTable.listAll(server, database, monitor).equals(tables)) {
                 throw new JobFailed(
                         "The tables of %s were changed as its dump began. Back up again"
@@ -123,12 +117,9 @@ final class MariaDbRowDumper extends BlockInputStream {
         return rows;
     }
 
-    private static String definitions(
-            MariaDbClientRunner server, String database, JobMonitor monitor, String... options)
+    private static String definitions(ExternalProgram dumper, String database, JobMonitor monitor)
             throws IOException {
-        ExternalProgram dumper =
-                server.dumpCommand().and("--no-data", "--skip-lock-tables").and(options);
-        return toLatin1(dumper.and("--", database).runForBytes(monitor, ""));
+        return new String(dumper.and("--", database).runForBytes(monitor, ""), ISO_8859_1);
     }
 
     private static String script(List<MariaDbTable> tables, boolean lockTables) {
@@ -152,10 +143,6 @@ final class MariaDbRowDumper extends BlockInputStream {
                     lockTables ? "" : "ROLLBACK TO SAVEPOINT s;\n"); // releases the metadata lock
         }
         return script.toString();
-    }
-
-    private static String toLatin1(byte[] bytes) {
-        return new String(bytes, ISO_8859_1);
     }
 
     /** Waits until the snapshot has begun, and returns its log position as an SQL comment. */

@@ -1,5 +1,7 @@
 package io.holdfast.agent.database;
 
+import static io.holdfast.agent.database.MariaDbClientRunner.quoteIdentifier;
+
 import io.holdfast.agent.database.MariaDbObject.Kind;
 import io.holdfast.agent.database.MariaDbScriptRunner.Failure;
 import io.holdfast.agent.piece.JobFailed;
@@ -81,15 +83,11 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
     /** Creates the objects kind by kind, events last, so that no event starts if an earlier step fails. */
     void create(List<MariaDbCodeDefinition> definitions, MariaDbFailedObjects failures)
             throws IOException {
-        failures.add(
-                createEach(filterByKind(definitions, Kind::isRoutine), UnaryOperator.identity()));
+        UnaryOperator<String> unchanged = sql -> sql;
+        failures.add(createEach(filterByKind(definitions, Kind::isRoutine), unchanged));
         failures.add(createViews(filterByKind(definitions, Kind.VIEW::equals)));
-        failures.add(
-                createEach(
-                        filterByKind(definitions, Kind.TRIGGER::equals), UnaryOperator.identity()));
-        failures.add(
-                createEach(
-                        filterByKind(definitions, Kind.EVENT::equals), UnaryOperator.identity()));
+        failures.add(createEach(filterByKind(definitions, Kind.TRIGGER::equals), unchanged));
+        failures.add(createEach(filterByKind(definitions, Kind.EVENT::equals), unchanged));
     }
 
     private static List<MariaDbCodeDefinition> filterByKind(
@@ -141,9 +139,7 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
                     functions.stream()
                             .map(name ->
                                     "ALTER FUNCTION %s SQL SECURITY %s"
-                                            .formatted(
-                                                    MariaDbClientRunner.quoteIdentifier(name),
-                                                    security))
+                                            .formatted(quoteIdentifier(name), security))
                             .toList();
             server.sql(
                     monitor,

@@ -6,7 +6,6 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -96,10 +95,9 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
         boolean takesHistory =
                 !server.sql(monitor, "SHOW VARIABLES LIKE 'system_versioning_insert_history'")
                         .isEmpty();
-        Map<String, List<List<String>>> columns = new LinkedHashMap<>();
-        for (List<String> column : server.queryRows(monitor, database, COLUMNS_QUERY)) {
-            columns.computeIfAbsent(column.getFirst(), _ -> new ArrayList<>()).add(column);
-        }
+        Map<String, List<List<String>>> columns =
+                server.queryRows(monitor, database, COLUMNS_QUERY).stream()
+                        .collect(Collectors.groupingBy(List::getFirst));
         List<MariaDbTable> tables = new ArrayList<>();
         for (List<String> table : server.queryRows(monitor, database, TABLES_QUERY)) {
             if (!PROXY_ENGINES.contains(table.get(2).toUpperCase(Locale.ROOT))) {

@@ -300,13 +300,9 @@ final class PgBaseRestore {
             // CREATE TABLESPACE names the original's folder, so it is done here and not replayed.
             for (PgWalRecord record : recordsBefore(scan.newTablespaces(), target)) {
                 folder.disableRecord(record, control.segmentBytes());
-                folder.createFolder(
-                        linkTablespace(record.tablespace())
-                                .resolve(
-                                        "PG_"
-                                                + version
-                                                + "_"
-                                                + control.number("Catalog version number")));
+                Path location = linkTablespace(record.tablespace());
+                long catalog = control.number("Catalog version number");
+                folder.createFolder(location.resolve("PG_" + version + "_" + catalog));
             }
         }
         List<String> required = PgRecovery.requiredSettings(limits, control.segmentBytes());
@@ -318,16 +314,10 @@ final class PgBaseRestore {
                         : "Choose another backup");
         String configured = PgRestoredConfig.write(folder, base, required);
         PgRestoredConfig.check(folder, PgProgramLocator.best(folder.server(), "postgres", version));
+        Path tables = folder.path().resolve("base");
+        Path links = folder.path().resolve("pg_tblspc");
         boolean hasUnlogged =
-                !folder.run(
-                                "find",
-                                "-L",
-                                folder.path().resolve("base"),
-                                folder.path().resolve("pg_tblspc"),
-                                "-name",
-                                "*_init",
-                                "-print",
-                                "-quit")
+                !folder.run("find", "-L", tables, links, "-name", "*_init", "-print", "-quit")
                         .isEmpty();
         return (hasUnlogged ? ". Its unlogged tables are empty: no base backup has their rows" : "")
                 + (hasTablespaces

@@ -108,11 +108,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
 
     /** Like {@link #sql}, for output of any size. The caller closes the stream. */
     InputStream streamSql(JobMonitor monitor, String statements) throws IOException {
-        return psql(maintenance)
-                .openOutput(
-                        monitor,
-                        new ByteArrayInputStream(
-                                script(statements).getBytes(StandardCharsets.UTF_8)));
+        return psql(maintenance).openOutput(monitor, scriptStream(statements));
     }
 
     JsonView queryJson(JobMonitor monitor, String query) throws IOException {
@@ -133,9 +129,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
                         .and(Stream.of(variables).map(variable -> "--set=" + variable).toList());
         List<String> errors = new ArrayList<>();
         ProgramOutput messages = new ProgramOutput(errors::add);
-        InputStream quiet =
-                new ByteArrayInputStream(
-                        script("SET client_min_messages = error").getBytes(StandardCharsets.UTF_8));
+        InputStream quiet = scriptStream("SET client_min_messages = error");
         try (InputStream output =
                 psql.openOutput(monitor, new SequenceInputStream(quiet, statements))) {
             messages.read(output);
@@ -184,5 +178,9 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
     static String textExpression(String value) {
         return "convert_from(decode('%s', 'hex'), 'UTF8')"
                 .formatted(HexFormat.of().formatHex(value.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    private static InputStream scriptStream(String statements) {
+        return new ByteArrayInputStream(script(statements).getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -117,12 +117,8 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
 
     /** Rewrites a record of the folder's WAL so that the server skips it. */
     void disableRecord(PgWalRecord record, long segmentBytes) throws IOException {
-        String segment =
-                Objects.requireNonNull(
-                        segments()
-                                .get(
-                                        PgWalRange.segmentNumber(
-                                                record.kindPosition(), segmentBytes)));
+        String number = PgWalRange.segmentNumber(record.kindPosition(), segmentBytes);
+        String segment = Objects.requireNonNull(segments().get(number));
         writer(walFolder().resolve(segment))
                 .and(
                         "conv=notrunc",

@@ -1,5 +1,7 @@
 package io.holdfast.agent.database;
 
+import static io.holdfast.agent.database.PgClientRunner.quoteIdentifier;
+
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import java.io.IOException;
@@ -118,7 +120,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
             postgres.sql(
                     monitor,
                     "CREATE DATABASE %1$s TEMPLATE template0 %2$s; REVOKE ALL ON DATABASE %1$s FROM PUBLIC"
-                            .formatted(PgClientRunner.quoteIdentifier(name), options));
+                            .formatted(quoteIdentifier(name), options));
         } catch (JobFailed e) {
             throw new JobFailed(
                     "Nothing was restored: the server cannot create a database like the original. If it lacks the locale, install that and restart the server. "
@@ -130,9 +132,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
         postgres.sql(
                 monitor,
                 "ALTER DATABASE %s RENAME TO %s"
-                        .formatted(
-                                PgClientRunner.quoteIdentifier(name),
-                                PgClientRunner.quoteIdentifier(target.name())));
+                        .formatted(quoteIdentifier(name), quoteIdentifier(target.name())));
     }
 
     /**
@@ -152,7 +152,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
     }
 
     void drop(JobMonitor monitor) throws IOException {
-        postgres.sql(monitor, expand(DROP_SQL) + PgClientRunner.quoteIdentifier(name));
+        postgres.sql(monitor, expand(DROP_SQL) + quoteIdentifier(name));
     }
 
     /**

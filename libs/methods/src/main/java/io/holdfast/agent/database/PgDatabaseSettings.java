@@ -1,5 +1,6 @@
 package io.holdfast.agent.database;
 
+import static io.holdfast.agent.database.PgClientRunner.quoteIdentifier;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.piece.JobFailed;
@@ -93,12 +94,8 @@ final class PgDatabaseSettings {
     PgDatabaseSettings(StoredDump stored) throws IOException {
         this.stored = stored;
         if (stored.names().contains(DEFINITION_FILE)) {
-            definition =
-                    Json.parse(
-                                    new String(
-                                            stored.readBytes(DEFINITION_FILE, MAX_DEFINITION_BYTES),
-                                            UTF_8))
-                            .view();
+            byte[] json = stored.readBytes(DEFINITION_FILE, MAX_DEFINITION_BYTES);
+            definition = Json.parse(new String(json, UTF_8)).view();
         } else {
             var _ = RestoreUndoLog.requireSafeNote(stored, "encoding");
             Json.Builder notes = Json.object();
@@ -129,7 +126,7 @@ final class PgDatabaseSettings {
                         .toList()) {
             monitor.lacks(
                     "The settings of role %s are skipped: they have more than 64 KiB. To remove them: ALTER ROLE %s IN DATABASE %s RESET ALL"
-                            .formatted(role, role, PgClientRunner.quoteIdentifier(database)));
+                            .formatted(role, role, quoteIdentifier(database)));
         }
         // Streamed: the database's owner chooses how long its settings are.
         try (InputStream script =
@@ -155,11 +152,9 @@ final class PgDatabaseSettings {
                                 PgClientRunner.literal(definition.string("collate")),
                                 PgClientRunner.literal(definition.string("ctype")))
                 + localeProviderClause(postgres.version())
-                + get("owner")
-                        .map(owner -> " OWNER " + PgClientRunner.quoteIdentifier(owner))
-                        .orElse("")
+                + get("owner").map(owner -> " OWNER " + quoteIdentifier(owner)).orElse("")
                 + tablespace(postgres, target)
-                        .map(name -> " TABLESPACE " + PgClientRunner.quoteIdentifier(name))
+                        .map(name -> " TABLESPACE " + quoteIdentifier(name))
                         .orElse("");
     }
 
@@ -174,19 +169,14 @@ final class PgDatabaseSettings {
                     "Nothing was restored: this server is PostgreSQL %s, and the database's collation needs %d or later. Restore it on such a server"
                             .formatted(server, needed));
         }
-        return get("builtin")
-                        .map(locale ->
-                                " LOCALE_PROVIDER builtin BUILTIN_LOCALE "
-                                        + PgClientRunner.literal(locale))
-                        .or(() ->
-                                get("icu")
-                                        .map(locale ->
-                                                " LOCALE_PROVIDER icu ICU_LOCALE "
-                                                        + PgClientRunner.literal(locale)))
+        return clause("builtin", " LOCALE_PROVIDER builtin BUILTIN_LOCALE ")
+                        .or(() -> clause("icu", " LOCALE_PROVIDER icu ICU_LOCALE "))
                         .orElse(server.atLeast(15) ? " LOCALE_PROVIDER libc" : "")
-                + get("icuRules")
-                        .map(rules -> " ICU_RULES " + PgClientRunner.literal(rules))
-                        .orElse("");
+                + clause("icuRules", " ICU_RULES ").orElse("");
+    }
+
+    private Optional<String> clause(String key, String keywords) {
+        return get(key).map(value -> keywords + PgClientRunner.literal(value));
     }
 
     /** Returns the backup's tablespace or, if it is unknown or missing, that of the database being replaced. */

@@ -161,13 +161,10 @@ final class PgRecovery {
 
     /** The new timeline's history file records where the replay ended. */
     private void requireReached(PgWalRecord target, long timeline) throws IOException {
+        Path history = folder.walFolder().resolve(PgWalRange.historyFile(timeline));
         long reached =
                 HISTORY_LINE
-                        .matcher(
-                                folder.run(
-                                        "cat",
-                                        folder.walFolder()
-                                                .resolve(PgWalRange.historyFile(timeline))))
+                        .matcher(folder.run("cat", history))
                         .results()
                         .map(branch -> PgWalRange.parseLsn(branch.group(1)))
                         .reduce(0L, (_, later) -> later);

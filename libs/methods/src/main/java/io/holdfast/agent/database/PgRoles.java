@@ -1,5 +1,6 @@
 package io.holdfast.agent.database;
 
+import static io.holdfast.agent.database.PgClientRunner.quoteIdentifier;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.piece.JobMonitor;
@@ -75,19 +76,12 @@ final class PgRoles {
         this.monitor = stored.monitor();
         JsonView existing = postgres.queryJson(monitor, EXISTING_ROLES_QUERY);
         boolean detailed = stored.names().contains(DETAILS_FILE);
-        for (JsonView role :
-                Json.parse(
-                                new String(
-                                        stored.readBytes(
-                                                detailed ? DETAILS_FILE : NAMES_FILE,
-                                                Json.MAX_CHARS),
-                                        UTF_8))
-                        .view()
-                        .list()) {
+        byte[] json = stored.readBytes(detailed ? DETAILS_FILE : NAMES_FILE, Json.MAX_CHARS);
+        for (JsonView role : Json.parse(new String(json, UTF_8)).view().list()) {
             if (detailed) {
                 planRole(role, existing);
             } else if (!existing.has(role.string())) {
-                missingRoles.add(PgClientRunner.quoteIdentifier(role.string()));
+                missingRoles.add(quoteIdentifier(role.string()));
                 warnings.add(
                         "Role "
                                 + quoteIfNeeded(role.string())
@@ -102,11 +96,8 @@ final class PgRoles {
                 postgres.queryJson(
                         dump.monitor(), PgDatabaseSettings.expandQuery(ROLES_QUERY, database));
         dump.add(DETAILS_FILE, roles.value().print().getBytes(UTF_8));
-        dump.add(
-                NAMES_FILE,
-                Json.strings(roles.list().stream().map(role -> role.string("name")).toList())
-                        .print()
-                        .getBytes(UTF_8));
+        List<String> names = roles.list().stream().map(role -> role.string("name")).toList();
+        dump.add(NAMES_FILE, Json.strings(names).print().getBytes(UTF_8));
         NameListFormat.warnMissing(
                 dump.monitor(),
                 "The server-wide settings of these roles are skipped, as they have more than 64 KiB: %s",
@@ -119,7 +110,7 @@ final class PgRoles {
     private void planRole(JsonView role, JsonView existing) {
         String name = role.string("name");
         if (!existing.has(name)) {
-            missingRoles.add(PgClientRunner.quoteIdentifier(name));
+            missingRoles.add(quoteIdentifier(name));
             role.list("statements").forEach(statement -> statements.add(statement.string()));
             String passwordHint =
                     ", but without a password. To set one: ALTER ROLE %s PASSWORD '...'"
@@ -135,8 +126,8 @@ final class PgRoles {
                 statements.add(
                         "GRANT %s TO %s%s"
                                 .formatted(
-                                        PgClientRunner.quoteIdentifier(group),
-                                        PgClientRunner.quoteIdentifier(name),
+                                        quoteIdentifier(group),
+                                        quoteIdentifier(name),
                                         grantOptions(membership)));
             } else if (existing.list(name).stream()
                     .noneMatch(held -> held.string().equals(group))) {
@@ -160,7 +151,7 @@ final class PgRoles {
     }
 
     private static String quoteIfNeeded(String name) {
-        return name.matches("[a-z_][a-z0-9_]*") ? name : PgClientRunner.quoteIdentifier(name);
+        return name.matches("[a-z_][a-z0-9_]*") ? name : quoteIdentifier(name);
     }
 
     boolean hasMissingRoles() {

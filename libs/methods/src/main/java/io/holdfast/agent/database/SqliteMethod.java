@@ -102,6 +102,10 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
             return server.program(name, user).and(arguments);
         }
 
+        void run(JobMonitor monitor, String name, String... arguments) throws IOException {
+            tool(name, arguments).runForText(monitor, "");
+        }
+
         ExternalProgram sqlite() {
             return tool("sqlite3", "-batch", "-bail", "-init", "/dev/null");
         }
@@ -207,12 +211,16 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
             undoLog.onClose(
                     fresh,
                     uncancellable ->
-                            place.tool("rm", "-f", fresh, fresh + WAL_SUFFIX, fresh + "-shm")
-                                    .runForText(uncancellable, ""));
+                            place.run(
+                                    uncancellable,
+                                    "rm",
+                                    "-f",
+                                    fresh,
+                                    fresh + WAL_SUFFIX,
+                                    fresh + "-shm"));
             for (String suffix : List.of("", WAL_SUFFIX)) {
                 if (stored.names().contains(DATABASE_STREAM + suffix)) {
-                    place.tool("install", "-m", "600", "/dev/null", fresh + suffix)
-                            .runForText(monitor, "");
+                    place.run(monitor, "install", "-m", "600", "/dev/null", fresh + suffix);
                     stored.pipeTo(
                             DATABASE_STREAM + suffix,
                             place.tool("dd", "of=" + fresh + suffix, "bs=1M", "status=none"));
@@ -233,14 +241,13 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                         stored.note("mode")
                                 .filter(bits -> !stored.isUntrusted() && bits.matches("[0246]{3}"))
                                 .orElse("600");
-                place.tool("chmod", mode, fresh).runForText(monitor, "");
+                place.run(monitor, "chmod", mode, fresh);
                 if (!stored.isUntrusted()) {
                     SqliteFileOwner.restore(stored, place.tool("chown"), fresh);
                 }
-                place.tool("sync", fresh).runForText(monitor, "");
-                place.tool("ln", "-T", fresh, file).runForText(monitor, "");
-                place.tool("sync", folder.toString())
-                        .runForText(undoLog.uncancellableMonitor(), "");
+                place.run(monitor, "sync", fresh);
+                place.run(monitor, "ln", "-T", fresh, file);
+                place.run(undoLog.uncancellableMonitor(), "sync", folder.toString());
             }
             return RestoreUndoLog.outcomeMessage(stored, exists, what);
         }
@@ -252,16 +259,11 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         try {
             // SQLite's .restore is one transaction, so programs that have the file open keep
             // working.
+            String restore = ".restore " + undoLog.temporaryName("new") + "\n";
             place.sqlite()
                     .and(place.file().toString())
                     .inFolder(folder)
-                    .runForText(
-                            monitor,
-                            HARDENING_SQL
-                                    + BUSY_TIMEOUT_COMMAND
-                                    + ".restore "
-                                    + undoLog.temporaryName("new")
-                                    + "\n");
+                    .runForText(monitor, HARDENING_SQL + BUSY_TIMEOUT_COMMAND + restore);
         } catch (JobFailed e) {
             if (!String.valueOf(e.getMessage())
                     .matches("(?s).*(not a database|malformed|unsupported file format).*")) {
@@ -280,29 +282,24 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         String file = place.file().toString();
         String fresh = folder.resolve(undoLog.temporaryName("new")).toString();
         String old = folder.resolve(undoLog.temporaryName("old")).toString();
-        place.tool("chown", "--reference=" + file, fresh).runForText(uncancellable, "");
-        place.tool("chmod", "--reference=" + file, fresh).runForText(uncancellable, "");
-        place.tool("sync", fresh).runForText(uncancellable, "");
+        place.run(uncancellable, "chown", "--reference=" + file, fresh);
+        place.run(uncancellable, "chmod", "--reference=" + file, fresh);
+        place.run(uncancellable, "sync", fresh);
         // The old file's logs would be replayed into the new one.
         List<String> logs =
                 Stream.of(WAL_SUFFIX, "-shm", "-journal")
                         .filter(log -> Files.exists(Path.of(file + log)))
                         .toList();
         for (String log : logs) {
-            place.tool("mv", "-T", file + log, old + log).runForText(uncancellable, "");
+            place.run(uncancellable, "mv", "-T", file + log, old + log);
             undoLog.onFailure(
-                    old + log,
-                    _ ->
-                            place.tool("mv", "-T", old + log, file + log)
-                                    .runForText(uncancellable, ""));
+                    old + log, _ -> place.run(uncancellable, "mv", "-T", old + log, file + log));
         }
-        place.tool("mv", "-T", fresh, file).runForText(uncancellable, "");
+        place.run(uncancellable, "mv", "-T", fresh, file);
         undoLog.commit();
         logs.forEach(log ->
-                undoLog.onClose(
-                        old + log,
-                        _ -> place.tool("rm", "-f", old + log).runForText(uncancellable, "")));
-        place.tool("sync", folder.toString()).runForText(uncancellable, "");
+                undoLog.onClose(old + log, _ -> place.run(uncancellable, "rm", "-f", old + log)));
+        place.run(uncancellable, "sync", folder.toString());
     }
 
     /**

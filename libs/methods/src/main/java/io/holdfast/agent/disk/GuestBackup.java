@@ -134,19 +134,14 @@ final class GuestBackup {
     private void readShutOff(List<GuestDefinition.Disk> disks) throws IOException {
         monitor.say("libvirt", "the guest is shut off, so its disks are read in full");
         for (GuestDefinition.Disk disk : disks) {
-            image(disk)
-                    .filter(_ -> !disk.encrypted())
-                    .orElseThrow(() ->
-                            new JobFailed(
-                                    "Disk %s is encrypted or on the network, and can be read only while its guest runs. Start it, or pause it"
-                                            .formatted(disk.name())))
-                    .read(
-                            monitor,
-                            blocks ->
-                                    dump.addImage(
-                                            disk.name() + ImageRestorer.STREAM_SUFFIX,
-                                            blocks,
-                                            Optional.empty()));
+            Optional<QemuImage> image = image(disk);
+            if (image.isEmpty() || disk.encrypted()) {
+                throw new JobFailed(
+                        "Disk %s is encrypted or on the network, and can be read only while its guest runs. Start it, or pause it"
+                                .formatted(disk.name()));
+            }
+            String stream = disk.name() + ImageRestorer.STREAM_SUFFIX;
+            image.get().read(monitor, blocks -> dump.addImage(stream, blocks, Optional.empty()));
         }
         if (host.virsh("domid", uuid).matches("\\d+")) {
             throw new JobFailed(
@@ -210,14 +205,9 @@ final class GuestBackup {
                             && before.flatMap(earlier -> ImageSize.of(earlier, stream))
                                     .filter(size -> size.bytes() == blocks.size())
                                     .isPresent();
+            String reason = snapshot.hasBitmap(disk) ? "its size has changed" : fullReadReason;
             monitor.say(
-                    disk,
-                    incremental
-                            ? "only changed blocks are read"
-                            : "read in full: "
-                                    + (snapshot.hasBitmap(disk)
-                                            ? "its size has changed"
-                                            : fullReadReason));
+                    disk, incremental ? "only changed blocks are read" : "read in full: " + reason);
             dump.addImage(stream, blocks, before.filter(_ -> incremental));
         }
     }
@@ -242,12 +232,9 @@ final class GuestBackup {
         for (Map.Entry<String, QemuImage> image : images.entrySet()) {
             Path path = image.getValue().path();
             String identity = path + "\n" + Files.getAttribute(path, "unix:ino");
-            identities.put(
-                    image.getKey(),
-                    Hashing.sha256()
-                            .hashString(identity, StandardCharsets.UTF_8)
-                            .toString()
-                            .substring(0, 16));
+            String digest =
+                    Hashing.sha256().hashString(identity, StandardCharsets.UTF_8).toString();
+            identities.put(image.getKey(), digest.substring(0, 16));
         }
         return identities;
     }

@@ -35,10 +35,8 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
     }
 
     static GuestDefinition definition(StoredDump stored) throws IOException {
-        return new GuestDefinition(
-                new String(
-                        stored.readBytes(GuestBackup.DEFINITION_FILE, MAX_DEFINITION_BYTES),
-                        StandardCharsets.UTF_8));
+        byte[] xml = stored.readBytes(GuestBackup.DEFINITION_FILE, MAX_DEFINITION_BYTES);
+        return new GuestDefinition(new String(xml, StandardCharsets.UTF_8));
     }
 
     String run(boolean adaptToHost, boolean defineGuest) throws IOException {

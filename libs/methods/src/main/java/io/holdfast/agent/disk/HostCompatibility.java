@@ -83,20 +83,12 @@ record HostCompatibility(LibvirtHost host, GuestDefinition guest) {
         if (!supports(
                 "--virttype=" + guest.value("@type"),
                 "--machine=" + guest.value("os/type/@machine"))) {
-            missing.add(
-                    "its type of machine (%s)"
-                            .formatted(
-                                    String.join(
-                                            ", ",
-                                            guest.values(
-                                                    "@type | os/type/@machine | devices/emulator"))));
+            List<String> type = guest.values("@type | os/type/@machine | devices/emulator");
+            missing.add("its type of machine (%s)".formatted(String.join(", ", type)));
         }
         for (String network : guest.values("devices/interface/source/@network")) {
-            if (host.tryVirsh("net-list", "--name")
-                    .orElse("")
-                    .lines()
-                    .map(String::strip)
-                    .noneMatch(network::equals)) {
+            String active = host.tryVirsh("net-list", "--name").orElse("");
+            if (active.lines().map(String::strip).noneMatch(network::equals)) {
                 missing.add("the active network " + network);
             }
         }

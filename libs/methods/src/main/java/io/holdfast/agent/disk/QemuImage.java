@@ -63,19 +63,9 @@ record QemuImage(Path path, String format) {
         if (format.equals(RAW_FORMAT)) {
             return List.of(path);
         }
-        String text =
-                ExternalProgram.of(
-                                "qemu-img",
-                                "info",
-                                "-U",
-                                "--output=json",
-                                "--backing-chain",
-                                "-f",
-                                format,
-                                path.toString())
-                        .runForText(monitor, "");
-        return new JsonView(Json.parse(text), "qemu-img info")
-                .list().stream().map(image -> Path.of(image.string("filename"))).toList();
+        return info(monitor, "--backing-chain").list().stream()
+                .map(image -> Path.of(image.string("filename")))
+                .toList();
     }
 
     /** Cannot be cancelled, because it modifies a guest's image. */
@@ -85,12 +75,13 @@ record QemuImage(Path path, String format) {
     }
 
     private JsonView formatDetails(JobMonitor monitor) throws IOException {
-        String text =
-                ExternalProgram.of("qemu-img", "info", "-U", "--output=json", "-f", format)
-                        .and(path.toString())
-                        .runForText(monitor, "");
-        JsonView info = new JsonView(Json.parse(text), "qemu-img info");
-        return info.get("format-specific").get("data");
+        return info(monitor).get("format-specific").get("data");
+    }
+
+    private JsonView info(JobMonitor monitor, String... options) throws IOException {
+        ExternalProgram info = ExternalProgram.of("qemu-img", "info", "-U", "--output=json");
+        String text = info.and(options).and("-f", format, path.toString()).runForText(monitor, "");
+        return new JsonView(Json.parse(text), "qemu-img info");
     }
 
     /** QEMU's image lock refuses an image that a guest has open, and keeps one from starting meanwhile. */

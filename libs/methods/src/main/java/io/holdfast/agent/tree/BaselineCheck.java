@@ -39,16 +39,10 @@ public final class BaselineCheck implements TreeDiff.Sink {
                 || !(hasTimes || TreeDiff.haveComparableChunks(baseline, current))) {
             return false;
         }
+        long baselineMicros = baseline.header().record().backupTimeMicros();
+        BaselineCheck check = new BaselineCheck(baselineMicros, hasTimes, hasTimes && allowChanged);
         try {
-            TreeDiff.compareManifests(
-                    baseline,
-                    before.get(),
-                    current,
-                    after.get(),
-                    new BaselineCheck(
-                            baseline.header().record().backupTimeMicros(),
-                            hasTimes,
-                            hasTimes && allowChanged));
+            TreeDiff.compareManifests(baseline, before.get(), current, after.get(), check);
             return true;
         } catch (Behind e) {
             return false;

@@ -44,13 +44,10 @@ public final class ChangeLister implements TreeDiff.Sink {
     @Override
     public void accept(TreeDiff.Change change) {
         String kind = Letters.lower(change.kind().name());
-        addToTotal(kind, change.entry().size());
+        ManifestEntry entry = change.entry();
+        addToTotal(kind, entry.size());
         if (change.kind() != TreeDiff.Kind.METADATA) {
-            sendIfOnPage(
-                    kind,
-                    change.path(),
-                    change.entry().subtree().isPresent(),
-                    change.entry().size());
+            sendIfOnPage(kind, change.path(), entry.subtree().isPresent(), entry.size());
         }
     }
 
