@@ -1,5 +1,7 @@
 package io.holdfast.chunk;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.holdfast.common.Checksums;
 import io.holdfast.standard.FormatException;
 import java.nio.ByteBuffer;
@@ -85,12 +87,8 @@ public final class ClientKeys {
         requireSecretLength(domainSecret.length);
         TreeMap<Integer, byte[]> clientSecrets = new TreeMap<>();
         clientSecrets.put(1, newSecret(random));
-        return new ClientKeys(
-                domain,
-                client,
-                domainSecret.clone(),
-                clientSecrets,
-                recoverySlot(client, clientSecrets.get(1), recoveryKey, random));
+        byte[] slot = recoverySlot(client, clientSecrets.get(1), recoveryKey, random);
+        return new ClientKeys(domain, client, domainSecret.clone(), clientSecrets, slot);
     }
 
     /** Returns a copy with a new client secret for future backups. Older secrets are kept to read older backups. */
@@ -99,12 +97,8 @@ public final class ClientKeys {
         clientSecrets.forEach((epoch, secret) -> next.put(epoch, secret.clone()));
         byte[] secret = newSecret(random);
         next.put(epoch() + 1, secret);
-        return new ClientKeys(
-                domain,
-                client,
-                domainSecret.clone(),
-                next,
-                recoverySlot(client, secret, recoveryKey, random));
+        byte[] slot = recoverySlot(client, secret, recoveryKey, random);
+        return new ClientKeys(domain, client, domainSecret.clone(), next, slot);
     }
 
     /** Returns the client secrets plus one derived per salt. Deriving a secret requires both its salt and the previous secret. */
@@ -112,9 +106,7 @@ public final class ClientKeys {
         TreeMap<Integer, byte[]> next = new TreeMap<>(clientSecrets);
         for (byte[] salt : salts) {
             Mac mac = mac(next.lastEntry().getValue());
-            mac.update(
-                    "holdfast-next-client-secret-1"
-                            .getBytes(java.nio.charset.StandardCharsets.US_ASCII));
+            mac.update("holdfast-next-client-secret-1".getBytes(US_ASCII));
             next.put(next.lastKey() + 1, mac.doFinal(salt));
         }
         return next;
@@ -139,12 +131,8 @@ public final class ClientKeys {
             SecureRandom random) {
         requireSecretLength(domainSecret.length);
         SortedMap<Integer, byte[]> next = withDerivedSecrets(salts);
-        return new ClientKeys(
-                newDomain,
-                client,
-                domainSecret.clone(),
-                next,
-                recoverySlot(client, next.lastEntry().getValue(), recoveryKey, random));
+        byte[] slot = recoverySlot(client, next.lastEntry().getValue(), recoveryKey, random);
+        return new ClientKeys(newDomain, client, domainSecret.clone(), next, slot);
     }
 
     /**
@@ -167,12 +155,8 @@ public final class ClientKeys {
         int next = clientSecrets.isEmpty() ? 1 : clientSecrets.lastKey() + 1;
         byte[] secret = newSecret(random);
         clientSecrets.put(next, secret);
-        return new ClientKeys(
-                domain,
-                client,
-                domainSecret.clone(),
-                clientSecrets,
-                recoverySlot(client, secret, recoveryKey.publicKey(), random));
+        byte[] slot = recoverySlot(client, secret, recoveryKey.publicKey(), random);
+        return new ClientKeys(domain, client, domainSecret.clone(), clientSecrets, slot);
     }
 
     /**
@@ -283,13 +267,8 @@ public final class ClientKeys {
 
     /** Serializes the keys, for a file that only the agent may read. The caller wipes the result. */
     public byte[] encoded() {
-        byte[] bytes =
-                new byte
-                        [FIXED_BYTES
-                                + (4 + SECRET_BYTES) * clientSecrets.size()
-                                + 2
-                                + recoverySlot.length
-                                + 4];
+        int secretsBytes = (4 + SECRET_BYTES) * clientSecrets.size();
+        byte[] bytes = new byte[FIXED_BYTES + secretsBytes + 2 + recoverySlot.length + 4];
         ByteBuffer out = ByteBuffer.wrap(bytes);
         out.putInt(MAGIC).putInt(VERSION);
         out.putLong(domain.getMostSignificantBits()).putLong(domain.getLeastSignificantBits());
@@ -354,7 +333,7 @@ public final class ClientKeys {
 
     /** Derives a 32-byte key from the current client secret. */
     byte[] deriveKey(String purpose) {
-        return nodeMac().doFinal(purpose.getBytes(java.nio.charset.StandardCharsets.US_ASCII));
+        return nodeMac().doFinal(purpose.getBytes(US_ASCII));
     }
 
     static Mac mac(byte[] secret) {

@@ -159,15 +159,11 @@ public final class KeySlot {
         try {
             return open(slot, KEY_HEADER_BYTES, deriveSharedKey(holder, ephemeral, slot));
         } catch (AEADBadTagException | java.security.InvalidKeyException e) {
+            String madeFor =
+                    HexFormat.of().formatHex(slot, HEADER_BYTES + POINT_BYTES, KEY_HEADER_BYTES);
             throw new WrongKey(
                     "Key slot with %s is not for this key, or was changed; it was made for the key %s"
-                            .formatted(
-                                    describe(content),
-                                    HexFormat.of()
-                                            .formatHex(
-                                                    slot,
-                                                    HEADER_BYTES + POINT_BYTES,
-                                                    KEY_HEADER_BYTES)));
+                            .formatted(describe(content), madeFor));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks P-256, HKDF or AES-GCM", e);
         }

@@ -1,5 +1,6 @@
 package io.holdfast.chunk;
 
+import static io.holdfast.chunk.KeySlot.Content.MASTER_SECRET;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -114,11 +115,7 @@ public record Keyring(
         for (Plain plain : all) {
             byte[] slot =
                     KeySlot.sealWithMasterSecret(
-                            current,
-                            KeySlot.Content.MASTER_SECRET,
-                            KeySlot.subject(plain.id),
-                            plain.text,
-                            random);
+                            current, MASTER_SECRET, KeySlot.subject(plain.id), plain.text, random);
             secrets.add(new Secret(plain.id, base64(slot)));
         }
         Keyring keyring =
@@ -224,13 +221,7 @@ public record Keyring(
         SortedMap<String, Passphrase> passphrases = new TreeMap<>();
         json.get("passphrases")
                 .entries()
-                .forEach((name, one) ->
-                        passphrases.put(
-                                name,
-                                new Passphrase(
-                                        base64(one.get("slot")),
-                                        instant(one.get("since")),
-                                        one.string("by"))));
+                .forEach((name, one) -> passphrases.put(name, parsePassphrase(one)));
         return new Keyring(
                 json.uuid("cluster"),
                 json.longValue("revision"),
@@ -240,6 +231,11 @@ public record Keyring(
                         .map(one -> new Secret(one.uuid("id"), base64(one.get("slot"))))
                         .toList(),
                 base64(json.get("issuerKey")));
+    }
+
+    private static Passphrase parsePassphrase(JsonView json) {
+        return new Passphrase(
+                base64(json.get("slot")), instant(json.get("since")), json.string("by"));
     }
 
     private static Instant instant(JsonView field) {
@@ -279,13 +275,10 @@ public record Keyring(
         }
 
         static Plain open(UUID id, String slot, char[] passphrase) throws WrongPassphrase {
+            byte[] sealed = Base64.getDecoder().decode(slot);
+            byte[] subject = KeySlot.subject(id);
             return new Plain(
-                    id,
-                    KeySlot.openWithPassphrase(
-                            Base64.getDecoder().decode(slot),
-                            passphrase,
-                            KeySlot.Content.MASTER_SECRET,
-                            KeySlot.subject(id)));
+                    id, KeySlot.openWithPassphrase(sealed, passphrase, MASTER_SECRET, subject));
         }
 
         char[] chars() {
@@ -299,11 +292,7 @@ public record Keyring(
         Passphrase sealWith(char[] passphrase, Author author, SecureRandom random) {
             byte[] slot =
                     KeySlot.sealWithPassphrase(
-                            passphrase,
-                            KeySlot.Content.MASTER_SECRET,
-                            KeySlot.subject(id),
-                            text,
-                            random);
+                            passphrase, MASTER_SECRET, KeySlot.subject(id), text, random);
             return new Passphrase(
                     base64(slot), author.time().truncatedTo(ChronoUnit.SECONDS), author.operator());
         }
@@ -381,15 +370,9 @@ public record Keyring(
         /** Generates a new master secret and makes {@code passphrase} the only one, under the name that unlocked the keyring. */
         public Unlocked rotated(
                 char[] passphrase, IssuerSealer issuer, Author author, SecureRandom random) {
+            long revision = keyring.revision + 1;
             return withNewSecret(
-                    keyring.cluster,
-                    keyring.revision + 1,
-                    name,
-                    passphrase,
-                    secrets,
-                    issuer,
-                    author,
-                    random);
+                    keyring.cluster, revision, name, passphrase, secrets, issuer, author, random);
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.holdfast.chunk;
 
+import static io.holdfast.chunk.KeySlot.Content.RECOVERY_KEY;
+
 import io.holdfast.standard.FormatException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
@@ -45,22 +47,14 @@ public final class RecoveryKey {
     public byte[] seal(UUID domain, char[] passphrase, SecureRandom random) {
         return seal(keyPair ->
                 KeySlot.sealWithPassphrase(
-                        passphrase,
-                        KeySlot.Content.RECOVERY_KEY,
-                        KeySlot.subject(domain),
-                        keyPair,
-                        random));
+                        passphrase, RECOVERY_KEY, KeySlot.subject(domain), keyPair, random));
     }
 
     /** Encrypts this key with the keyring's master secret, for the cluster state. */
     public byte[] seal(UUID domain, Keyring.Unlocked keyring, SecureRandom random) {
         return seal(keyPair ->
                 KeySlot.sealWithMasterSecret(
-                        keyring.secret(),
-                        KeySlot.Content.RECOVERY_KEY,
-                        KeySlot.subject(domain),
-                        keyPair,
-                        random));
+                        keyring.secret(), RECOVERY_KEY, KeySlot.subject(domain), keyPair, random));
     }
 
     private byte[] seal(UnaryOperator<byte[]> seal) {
@@ -89,8 +83,7 @@ public final class RecoveryKey {
     public static RecoveryKey open(UUID domain, byte[] slot, char[] passphrase)
             throws WrongPassphrase {
         byte[] keyPair =
-                KeySlot.openWithPassphrase(
-                        slot, passphrase, KeySlot.Content.RECOVERY_KEY, KeySlot.subject(domain));
+                KeySlot.openWithPassphrase(slot, passphrase, RECOVERY_KEY, KeySlot.subject(domain));
         try {
             int publicBytes = keyPair[0] & 0xff;
             KeyFactory factory = KeyFactory.getInstance("EC");

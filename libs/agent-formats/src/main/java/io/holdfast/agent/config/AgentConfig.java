@@ -83,13 +83,7 @@ public record AgentConfig(
         Json.parse(text).view().entries().forEach((key, value) -> fields.put(key, value.value()));
         fields.remove("servers");
         if (!servers.isEmpty()) {
-            fields.put(
-                    "servers",
-                    new Json.Arr(
-                            servers.stream()
-                                    .map(one -> Json.of(one.toString()))
-                                    .map(Json.class::cast)
-                                    .toList()));
+            fields.put("servers", Json.strings(servers.stream().map(Endpoint::toString).toList()));
         }
         return new Json.Obj(fields).pretty() + "\n";
     }
@@ -186,23 +180,9 @@ public record AgentConfig(
             Path dataDir = required(root, "dataDir", v -> path(v, baseDir));
             Path identityDir = required(root, "identityDir", v -> path(v, baseDir));
             Optional<UUID> clusterId = optional(root, "clusterId", JsonView::uuid);
-            Optional<Integer> workers =
-                    optional(
-                            root,
-                            "workers",
-                            v -> {
-                                int count = v.intValue();
-                                if (count < 1 || count > 16) {
-                                    throw v.refuse("1 to 16 threads");
-                                }
-                                return count;
-                            });
+            Optional<Integer> workers = optional(root, "workers", AgentConfig::threadCount);
             List<Endpoint> servers =
-                    optional(
-                                    root,
-                                    "servers",
-                                    v -> v.list().stream().map(AgentConfig::endpoint).toList())
-                            .orElse(List.of());
+                    optional(root, "servers", AgentConfig::endpoints).orElse(List.of());
             for (String key : root.entries().keySet()) {
                 if (!KEYS.contains(key)) {
                     addProblem(
@@ -263,6 +243,18 @@ public record AgentConfig(
 
     private static List<String> sortedKeys() {
         return KEYS.stream().sorted().toList();
+    }
+
+    private static int threadCount(JsonView value) {
+        int count = value.intValue();
+        if (count < 1 || count > 16) {
+            throw value.refuse("1 to 16 threads");
+        }
+        return count;
+    }
+
+    private static List<Endpoint> endpoints(JsonView value) {
+        return value.list().stream().map(AgentConfig::endpoint).toList();
     }
 
     private static Endpoint endpoint(JsonView value) {

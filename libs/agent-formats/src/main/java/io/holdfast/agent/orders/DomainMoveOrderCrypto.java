@@ -62,28 +62,16 @@ public final class DomainMoveOrderCrypto {
                         .setDomain(WireCodec.bytes(domain))
                         .setRecoveryKey(ByteString.copyFrom(recoveryKey.getEncoded()));
         for (PublicKey agent : agentKeys) {
-            byte[] slot =
-                    KeySlot.sealFor(
-                            agent,
-                            KeySlot.Content.DOMAIN_SECRET,
-                            KeySlot.subject(domain),
-                            domainSecret,
-                            new SecureRandom());
+            ByteString slot = seal(agent, KeySlot.Content.DOMAIN_SECRET, domain, domainSecret);
             DomainMoveTerms.Recipient.Builder recipient =
                     terms.addRecipientsBuilder()
                             .setKey(ByteString.copyFrom(agent.getEncoded()))
-                            .setSlot(ByteString.copyFrom(slot));
+                            .setSlot(slot);
             recipient(before, agent).ifPresent(was -> recipient.putAllSalts(was.getSaltsMap()));
             secret.ifPresent(next ->
                     recipient.putSalts(
                             next.epoch(),
-                            ByteString.copyFrom(
-                                    KeySlot.sealFor(
-                                            agent,
-                                            KeySlot.Content.SECRET_SALT,
-                                            KeySlot.subject(client),
-                                            next.salt(),
-                                            new SecureRandom()))));
+                            seal(agent, KeySlot.Content.SECRET_SALT, client, next.salt())));
         }
         ByteString bytes = terms.build().toByteString();
         SignedBytes signed = SignedBytes.sign(SIGNATURE_PURPOSE, bytes, administrator);
@@ -170,5 +158,12 @@ public final class DomainMoveOrderCrypto {
         } finally {
             Arrays.fill(secret, (byte) 0);
         }
+    }
+
+    private static ByteString seal(
+            PublicKey agent, KeySlot.Content content, UUID subject, byte[] secret) {
+        return ByteString.copyFrom(
+                KeySlot.sealFor(
+                        agent, content, KeySlot.subject(subject), secret, new SecureRandom()));
     }
 }

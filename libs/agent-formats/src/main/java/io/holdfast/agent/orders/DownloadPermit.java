@@ -90,13 +90,8 @@ public record DownloadPermit(UUID piece, String path) {
             if (!text.toStringUtf8().startsWith(head)) {
                 throw new GeneralSecurityException("another request was signed");
             }
-            Instant time =
-                    Instant.parse(
-                            text.toStringUtf8()
-                                    .substring(head.length())
-                                    .lines()
-                                    .findFirst()
-                                    .orElse(""));
+            String rest = text.toStringUtf8().substring(head.length());
+            Instant time = Instant.parse(rest.lines().findFirst().orElse(""));
             if (Duration.between(time, agent.clock().instant()).abs().compareTo(REQUEST_TTL) > 0) {
                 throw new GeneralSecurityException(
                         "it was signed at %s, and the client's clock says %s"

@@ -115,12 +115,8 @@ public final class GroupRestoreOrderCrypto {
                             .setEphemeral(ByteString.copyFrom(ephemeral.getEncoded()));
             try {
                 for (Reference root : roots) {
-                    Cipher cipher =
-                            cipher(
-                                    Cipher.ENCRYPT_MODE,
-                                    jobKey,
-                                    body.getReferencesCount(),
-                                    root.id());
+                    int index = body.getReferencesCount();
+                    Cipher cipher = cipher(Cipher.ENCRYPT_MODE, jobKey, index, root.id());
                     body.addReferencesBuilder()
                             .setRoot(WireCodec.bytes(root.id()))
                             .setKey(ByteString.copyFrom(cipher.doFinal(root.key())));

@@ -40,15 +40,11 @@ public final class ReadGrantCrypto {
             PieceHeader piece, Reference root, List<PublicKey> readers, TlsMaterial signer) {
         SecureRandom random = new SecureRandom();
         GrantSlots.Builder all = GrantSlots.newBuilder();
+        byte[] subject = piece.id().bytes();
         for (PublicKey reader : readers) {
-            all.addSlot(
-                    ByteString.copyFrom(
-                            KeySlot.sealFor(
-                                    reader,
-                                    KeySlot.Content.ROOT_KEY,
-                                    piece.id().bytes(),
-                                    root.key(),
-                                    random)));
+            byte[] slot =
+                    KeySlot.sealFor(reader, KeySlot.Content.ROOT_KEY, subject, root.key(), random);
+            all.addSlot(ByteString.copyFrom(slot));
         }
         ByteString slots = all.build().toByteString();
         SignedBytes signed = SignedBytes.sign(SIGNATURE_PURPOSE, slots, signer);

@@ -95,14 +95,11 @@ public final class SettingsPieceCodec {
                         piece.setRoot(ByteString.copyFrom(node.frame()));
                         return node.reference();
                     });
-            Reference root =
-                    manifest.writeRoot(
-                            ManifestEntry.file(
-                                    new byte[0],
-                                    OWNER_ONLY_ATTRIBUTES,
-                                    document.length,
-                                    0,
-                                    List.of(data.reference())));
+            List<Reference> content = List.of(data.reference());
+            ManifestEntry file =
+                    ManifestEntry.file(
+                            new byte[0], OWNER_ONLY_ATTRIBUTES, document.length, 0, content);
+            Reference root = manifest.writeRoot(file);
             CatalogRecord record = completeRecord(ordered, job, root.id(), tag, document.length);
             PieceHeader header = PieceHeader.seal(record, job, false, Chunking.DEFAULT, root, keys);
             return piece.setHeader(ByteString.copyFrom(header.frame()))

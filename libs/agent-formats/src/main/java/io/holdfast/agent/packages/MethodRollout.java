@@ -133,19 +133,14 @@ public record MethodRollout(
 
     /** Returns a copy dated {@code now}, but always later than this statement, even if the clock is behind. */
     public MethodRollout withTimestamp(Instant now) {
-        return new MethodRollout(
-                name, Math.max(millis + 1, now.toEpochMilli()), packages, current, next, withdrawn);
+        long later = Math.max(millis + 1, now.toEpochMilli());
+        return new MethodRollout(name, later, packages, current, next, withdrawn);
     }
 
     /** Returns a copy with one more package, not yet assigned to any client. */
     public MethodRollout withPackage(Item item) {
-        return new MethodRollout(
-                name,
-                millis,
-                Stream.concat(packages.stream(), Stream.of(item)).distinct().toList(),
-                current,
-                next,
-                withdrawn);
+        List<Item> all = Stream.concat(packages.stream(), Stream.of(item)).distinct().toList();
+        return new MethodRollout(name, millis, all, current, next, withdrawn);
     }
 
     /**
@@ -184,15 +179,11 @@ public record MethodRollout(
     public MethodRollout rolledBack(Optional<Release> to) {
         Stream<Release> higher =
                 versions().stream().filter(v -> to.isEmpty() || v.compareTo(to.get()) > 0);
-        return new MethodRollout(
-                name,
-                millis,
-                packages,
-                to,
-                Optional.empty(),
+        List<Release> nowWithdrawn =
                 Stream.concat(withdrawn.stream(), higher)
                         .filter(v -> !to.equals(Optional.of(v)))
-                        .toList());
+                        .toList();
+        return new MethodRollout(name, millis, packages, to, Optional.empty(), nowWithdrawn);
     }
 
     /** Returns a copy with these versions withdrawn and their packages removed. */
