@@ -240,17 +240,13 @@ public final class FolderChunkStore implements CollectableStore {
         if (!scan.hasStoreFile()) {
             StoreIdentityFile.write(disk, folder, incarnation);
         }
+        var packBytes =
+                backend instanceof BucketPackBackend
+                        ? Math.min(options.packBytes(), BucketSettingsFile.PACK_BYTES)
+                        : options.packBytes();
         this.writer =
                 new PackWriter(
-                        folder,
-                        backend,
-                        incarnation,
-                        backend instanceof BucketPackBackend
-                                ? Math.min(options.packBytes(), BucketSettingsFile.PACK_BYTES)
-                                : options.packBytes(),
-                        index,
-                        collector,
-                        storeLock);
+                        folder, backend, incarnation, packBytes, index, collector, storeLock);
         this.bucketUploader =
                 backend instanceof BucketPackBackend bucketBackend
                         ? Optional.of(

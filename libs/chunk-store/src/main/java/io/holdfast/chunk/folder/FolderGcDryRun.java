@@ -63,15 +63,11 @@ record FolderGcDryRun(FolderGcExecutor gc, ChunkIndex index, PackBackend backend
         }
         for (var part : parts.parts()) {
             boolean over = parts.isObsolete(part);
-            roots.add(
-                    new GcPlan.Root(
-                            part.piece(),
-                            part.frame(),
-                            !over,
-                            over
-                                    ? "an interrupted backup's, and another has followed"
-                                    : "what an interrupted backup had sent",
-                            false));
+            String reason =
+                    over
+                            ? "an interrupted backup's, and another has followed"
+                            : "what an interrupted backup had sent";
+            roots.add(new GcPlan.Root(part.piece(), part.frame(), !over, reason, false));
         }
         Map<Integer, int[]> known = new HashMap<>();
         int[] cacheBudget = {MAX_CACHED_CHILDREN};

@@ -49,14 +49,7 @@ final class EncryptionHeuristic {
     /** @param bytes holds the file's first {@code length} bytes */
     static boolean looksEncrypted(byte[] bytes, int length) {
         return COMPRESSED_SIGNATURES.stream()
-                        .noneMatch(signature ->
-                                Arrays.equals(
-                                        signature,
-                                        0,
-                                        signature.length,
-                                        bytes,
-                                        0,
-                                        Math.min(length, signature.length)))
+                        .noneMatch(signature -> startsWith(bytes, length, signature))
                 && (hasRandomBytes(bytes, Math.min(length, HEAD_BYTES))
                         || hasRandomBytes(bytes, length));
     }
@@ -100,5 +93,9 @@ final class EncryptionHeuristic {
                 && controls.getMax() <= 1.5 * mean + 3 * Math.sqrt(mean) + 2
                 // Random data has five high bytes for each control character.
                 && Arrays.stream(counts, 128, 256).sum() >= 2 * controls.getSum();
+    }
+
+    private static boolean startsWith(byte[] bytes, int length, byte[] prefix) {
+        return Arrays.equals(prefix, 0, prefix.length, bytes, 0, Math.min(length, prefix.length));
     }
 }

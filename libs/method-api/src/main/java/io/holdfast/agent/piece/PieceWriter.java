@@ -266,14 +266,9 @@ public final class PieceWriter {
         optional.putIfAbsent("job", spec.job().toString());
         optional.putIfAbsent("files", Long.toString(contents.files()));
         optional.putIfAbsent("root", root.id().toString());
+        CatalogRecord complete = record.with(contents.bytes(), optional);
         PieceHeader header =
-                PieceHeader.seal(
-                        record.with(contents.bytes(), optional),
-                        spec.job(),
-                        false,
-                        spec.chunking(),
-                        root,
-                        keys);
+                PieceHeader.seal(complete, spec.job(), false, spec.chunking(), root, keys);
         JobStorage.Committed answer = storage.commit(header.frame());
         if (!answer.missing().isEmpty()) {
             return new Lacking(answer.missing());

@@ -88,7 +88,7 @@ public final class DumpWriter {
         ChunkList chunks = context.lane().newList();
         context.writer().parts().reading(chunks);
         long size = context.lane().stream(in, PieceWriter.Earlier.NONE, chunks);
-        put(name, size, ChunkList.references(chunks));
+        put(name, size, List.of(), ChunkList.references(chunks));
         monitor().countFile();
         return size;
     }
@@ -118,16 +118,7 @@ public final class DumpWriter {
             throws IOException {
         ImageWriter image = new ImageWriter(context.writer(), context.lane());
         image.write(disk, base.map(dump -> dump.files().get(name)));
-        streams.put(
-                name,
-                ManifestEntry.file(
-                        utf8(name),
-                        attributes(0600, context.backupTimeMicros()),
-                        disk.size(),
-                        0,
-                        image.holes(),
-                        image.content(),
-                        0));
+        put(name, disk.size(), image.holes(), image.content());
         monitor().countFile();
     }
 
@@ -160,7 +151,7 @@ public final class DumpWriter {
      */
     public void addNote(String key, String value) {
         streams.keySet().removeIf(name -> name.startsWith(key + "="));
-        put(key + "=" + value, 0, List.of());
+        put(key + "=" + value, 0, List.of(), List.of());
     }
 
     /** Removes a previously added stream or folder. */
@@ -216,19 +207,14 @@ public final class DumpWriter {
                     file.content()
                             .forEach(chunk ->
                                     chunks.add(new KnownChunk(chunk, ImageWriter.NO_FINGERPRINT)));
-                    put(name, file.size(), ChunkList.references(chunks));
+                    put(name, file.size(), List.of(), ChunkList.references(chunks));
                 });
     }
 
-    private void put(String name, long size, List<Reference> content) {
-        streams.put(
-                name,
-                ManifestEntry.file(
-                        utf8(name),
-                        attributes(0600, context.backupTimeMicros()),
-                        size,
-                        0,
-                        content));
+    private void put(
+            String name, long size, List<ManifestEntry.Hole> holes, List<Reference> content) {
+        FileAttributes attributes = attributes(0600, context.backupTimeMicros());
+        streams.put(name, ManifestEntry.file(utf8(name), attributes, size, 0, holes, content, 0));
     }
 
     /** Returns the total size of this folder's streams or remote tree, excluding subfolders created by {@link #folder}. */

@@ -217,11 +217,8 @@ public final class ExternalProgram {
 
     /** Like {@link #runForText}, but returns the raw output. */
     public byte[] runForBytes(JobMonitor monitor, String input) throws IOException {
-        try (InputStream stdout =
-                mayStopReading()
-                        .openOutput(
-                                monitor,
-                                new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)))) {
+        InputStream stdin = new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8));
+        try (InputStream stdout = mayStopReading().openOutput(monitor, stdin)) {
             byte[] all = stdout.readNBytes(MAX_OUTPUT_BYTES + 1);
             if (all.length > MAX_OUTPUT_BYTES) {
                 throw new JobFailed(

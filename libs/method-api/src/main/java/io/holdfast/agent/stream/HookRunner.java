@@ -145,14 +145,10 @@ public final class HookRunner {
             }
         }
         if (process.exitValue() != 0) {
+            String reason = hookOutput.lastLine().isEmpty() ? "" : ": " + hookOutput.lastLine();
             throw new IOException(
                     "Program %s failed with exit code %s%s"
-                            .formatted(
-                                    name,
-                                    process.exitValue(),
-                                    hookOutput.lastLine().isEmpty()
-                                            ? ""
-                                            : ": " + hookOutput.lastLine()));
+                            .formatted(name, process.exitValue(), reason));
         }
     }
 

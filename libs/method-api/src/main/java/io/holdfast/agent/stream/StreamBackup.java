@@ -13,7 +13,9 @@ import io.holdfast.agent.proto.v1.NamedSource;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.Reference;
 import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
@@ -138,13 +140,10 @@ public final class StreamBackup {
                         throw new JobFailed(
                                 "Nothing was backed up. " + String.join(". ", failures));
                     }
-                    return new PieceWriter.Contents(
-                            ManifestEntry.directory(
-                                    new byte[0],
-                                    DumpWriter.attributes(0755, backupTimeMicros()),
-                                    writer.newLane().top(List.of())),
-                            0,
-                            0);
+                    FileAttributes attributes = DumpWriter.attributes(0755, backupTimeMicros());
+                    Reference node = writer.newLane().top(List.of());
+                    ManifestEntry folder = ManifestEntry.directory(new byte[0], attributes, node);
+                    return new PieceWriter.Contents(folder, 0, 0);
                 };
         return (storage, monitor) ->
                 addSourceResults(commit(specWithDumps(), backup, top, storage, monitor));
@@ -152,14 +151,11 @@ public final class StreamBackup {
 
     private Method.Transfer dumpsAndFilesTransfer(MethodRegistry methods) {
         Identifier all = backup.input();
-        Identifier input =
-                new Identifier(
-                        all.endpoint(),
-                        all.method(),
-                        all.params().stream()
-                                .filter(p -> !Source.isNamed(p.value()) && !p.value().equals("/"))
-                                .toList(),
-                        all.location());
+        List<Identifier.Param> params =
+                all.params().stream()
+                        .filter(p -> !Source.isNamed(p.value()) && !p.value().equals("/"))
+                        .toList();
+        Identifier input = new Identifier(all.endpoint(), all.method(), params, all.location());
         Method.Transfer files =
                 methods.forSource(input)
                         .source(
@@ -277,14 +273,9 @@ public final class StreamBackup {
             JobStorage storage)
             throws IOException {
         int seconds = backup.order().getRunSeconds();
+        DumpWriter.Earlier earlier = wanted -> findPreviousDump(wanted, storage, writer.monitor());
         DumpWriter dump =
-                new DumpWriter(
-                        new DumpWriter.Context(
-                                writer,
-                                lane,
-                                backup,
-                                source,
-                                wanted -> findPreviousDump(wanted, storage, writer.monitor())));
+                new DumpWriter(new DumpWriter.Context(writer, lane, backup, source, earlier));
         writer.monitor()
                 .allowSilence(seconds > 0 ? Duration.ofSeconds(seconds) : BackupRules.RUN_LIMIT);
         writer.monitor().omissions().setBaseFolder(name.isEmpty() ? "" : Source.path(source));

@@ -9,6 +9,7 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.agent.piece.PieceWriter.Contents;
 import io.holdfast.agent.stream.TreeListing.Item;
+import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;
 import java.io.InputStream;
@@ -215,13 +216,8 @@ final class TreeWriter {
         }
         recordReadable(item);
         monitor.countFile();
-        addFile(
-                ManifestEntry.file(
-                        item.name(),
-                        DumpWriter.attributes(0600, item.modified()),
-                        size,
-                        0,
-                        ChunkList.references(chunks)));
+        FileAttributes attributes = DumpWriter.attributes(0600, item.modified());
+        addFile(ManifestEntry.file(item.name(), attributes, size, 0, ChunkList.references(chunks)));
     }
 
     private void addFile(ManifestEntry file) throws JobFailed {

@@ -173,14 +173,9 @@ final class BackupTreeReader implements PieceWriter.Source {
         byte[] parent = RestoreFolderManager.parent(path);
         try {
             FileScanner.Stat folder = scanner.stat(Posix.AT_FDCWD, path);
+            byte[] parentPath = parent.length == 0 ? RestoreFolderManager.utf8("/") : parent;
             return folder.mountRoot()
-                    || scanner.stat(
-                                            Posix.AT_FDCWD,
-                                            parent.length == 0
-                                                    ? RestoreFolderManager.utf8("/")
-                                                    : parent)
-                                    .device()
-                            != folder.device();
+                    || scanner.stat(Posix.AT_FDCWD, parentPath).device() != folder.device();
         } catch (IOException e) {
             // The parent may be inaccessible while the folder itself is readable.
             return false;

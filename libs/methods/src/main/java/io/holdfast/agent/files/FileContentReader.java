@@ -97,14 +97,8 @@ final class FileContentReader {
             for (int i = 0, offset = 0; i < read.size(); i++) {
                 int size = read.get(i).map(FileContentReader::pendingBytes).orElse(0);
                 if (size > 0) {
-                    read.set(
-                            i,
-                            Optional.of(
-                                    read.get(i)
-                                            .orElseThrow()
-                                            .inBundle(
-                                                    chunk,
-                                                    new SmallFileBundler.Place(offset, total))));
+                    var place = new SmallFileBundler.Place(offset, total);
+                    read.set(i, Optional.of(read.get(i).orElseThrow().inBundle(chunk, place)));
                     offset += size;
                 }
             }

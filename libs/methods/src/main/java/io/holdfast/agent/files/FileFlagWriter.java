@@ -41,13 +41,8 @@ final class FileFlagWriter {
         private long bytes;
 
         synchronized void add(Flagged one) {
-            bytes +=
-                    ENTRY_BYTES
-                            + one.treePath()
-                                    .unsharedHeapBytes(
-                                            all.isEmpty()
-                                                    ? TreePath.ROOT
-                                                    : all.getLast().treePath());
+            TreePath previous = all.isEmpty() ? TreePath.ROOT : all.getLast().treePath();
+            bytes += ENTRY_BYTES + one.treePath().unsharedHeapBytes(previous);
             all.add(one);
         }
 

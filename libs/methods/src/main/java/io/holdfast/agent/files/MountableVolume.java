@@ -149,15 +149,8 @@ record MountableVolume(Path home, String name, String device, String type, List<
                     String.join(",", volume.options())
                             + ",nosuid,nodev,noexec,"
                             + (writable ? "rw" : "ro");
-            ExternalProgram.of(
-                            "mount",
-                            "-t",
-                            volume.type(),
-                            "-o",
-                            options,
-                            "--",
-                            volume.device(),
-                            volume.mountPoint().toString())
+            ExternalProgram.of("mount", "-t", volume.type(), "-o", options)
+                    .and("--", volume.device(), volume.mountPoint().toString())
                     .silentFor(COMMAND_TIMEOUT)
                     .run(monitor, InputStream.nullInputStream());
         }

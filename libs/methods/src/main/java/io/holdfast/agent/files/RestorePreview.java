@@ -52,8 +52,7 @@ public final class RestorePreview {
         public String summary() {
             return String.format(
                     Locale.ROOT,
-                    "Would restore %,d files of %,d bytes: %,d new, %,d in place of what is there;"
-                            + " %,d stay as they are. Nothing was written",
+                    "Would restore %,d files of %,d bytes: %,d new, %,d in place of what is there; %,d stay as they are. Nothing was written",
                     created + replaced,
                     bytes,
                     created,
