@@ -76,7 +76,8 @@ public final class UnlockedMbr implements AutoCloseable {
     /** The file alone cannot tell format 1 from a later MBR without keys. */
     private static IOException missingKeysError(Path file) {
         return new IOException(
-                "The MBR %s has no keys: it is a witness', or of version 0.1, or of format 1. Nothing was changed. %s A cluster of format 1 has no such keys, and this version of Holdfast can only import it. %s"
+                ("The MBR %s has no keys: it is a witness', or of version 0.1, or of format 1. Nothing was changed."
+                                + " %s A cluster of format 1 has no such keys, and this version of Holdfast can only import it. %s")
                         .formatted(
                                 file,
                                 MbrRecoveryKeys.MISSING_KEYS_ADVICE,

@@ -42,7 +42,8 @@ public final class HeapGuard {
             garbageCollector.run();
             if (!fits(bytes, 7)) {
                 throw new JobFailed(
-                        "This backup takes more memory than the agent can spare of its %d MiB; whatever was written stays. Name a part of it, or wait until the agent's other job has ended. Give the agent more memory (-Xmx) only if you trust the backup: a compromised client can make one that fills any heap"
+                        ("This backup takes more memory than the agent can spare of its %d MiB; whatever was written stays. Name a part of it, or wait until the agent's other job has ended."
+                                        + " Give the agent more memory (-Xmx) only if you trust the backup: a compromised client can make one that fills any heap")
                                 .formatted(maxHeapBytes >> 20));
             }
         }

@@ -100,7 +100,8 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         if (message.matches("(?s).*Error (2013|2026):.*when dumping table.*")) {
             return new JobFailed(
                     message
-                            + ". Unless the server or the session was stopped, the dump has waited too long for the backup storage or the network. To let it wait, run: SET GLOBAL net_write_timeout = 3600, and add that to the server's configuration");
+                            + ". Unless the server or the session was stopped, the dump has waited too long for the backup storage or the network."
+                            + " To let it wait, run: SET GLOBAL net_write_timeout = 3600, and add that to the server's configuration");
         }
         return failure;
     }

@@ -248,7 +248,8 @@ final class MariaDbStagingSwap {
         return server.queryRows(
                 uncancellable,
                 database,
-                "SELECT HEX(table_name), HEX(column_name), HEX(column_default) FROM information_schema.columns WHERE table_schema = DATABASE() AND LOCATE('`%s`.', column_default) AND table_name NOT IN (SELECT table_name FROM information_schema.views WHERE table_schema = DATABASE())"
+                ("SELECT HEX(table_name), HEX(column_name), HEX(column_default) FROM information_schema.columns WHERE table_schema = DATABASE()"
+                                + " AND LOCATE('`%s`.', column_default) AND table_name NOT IN (SELECT table_name FROM information_schema.views WHERE table_schema = DATABASE())")
                         .formatted(database));
     }
 

@@ -92,7 +92,8 @@ final class PgWalReceiver implements AutoCloseable {
         folder.requireSpace();
         String[] now =
                 queryLine(
-                                "SELECT floor(extract(epoch FROM statement_timestamp())), pg_current_wal_flush_lsn() - '0/0', (SELECT coalesce(max(write_lsn - '0/0'), 0) FROM pg_stat_replication WHERE application_name = '%s')"
+                                ("SELECT floor(extract(epoch FROM statement_timestamp())), pg_current_wal_flush_lsn() - '0/0',"
+                                                + " (SELECT coalesce(max(write_lsn - '0/0'), 0) FROM pg_stat_replication WHERE application_name = '%s')")
                                         .formatted(applicationName))
                         .split("\\|", -1);
         receivedLsn = Math.max(receivedLsn, Long.parseLong(now[2]));

@@ -26,7 +26,8 @@ record PgWalSlot(String name, long limitBytes, boolean exists) {
         String[] columns =
                 postgres.sql(
                                 monitor,
-                                "SELECT setting, pg_has_role('pg_read_all_stats', 'usage'), (SELECT count(*) FROM pg_replication_slots WHERE slot_name = '%s' AND restart_lsn IS NOT NULL AND wal_status <> 'lost') FROM pg_settings WHERE name = 'max_slot_wal_keep_size'"
+                                ("SELECT setting, pg_has_role('pg_read_all_stats', 'usage'), (SELECT count(*) FROM pg_replication_slots WHERE slot_name = '%s'"
+                                                + " AND restart_lsn IS NOT NULL AND wal_status <> 'lost') FROM pg_settings WHERE name = 'max_slot_wal_keep_size'")
                                         .formatted(name))
                         .split("\\|", -1);
         long megabytes = Long.parseLong(columns[0]);

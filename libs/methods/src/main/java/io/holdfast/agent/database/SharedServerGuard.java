@@ -44,7 +44,8 @@ final class SharedServerGuard {
                         .toList();
         if (!others.isEmpty()) {
             throw JobFailed.refusal(
-                    "Nothing was restored: this server has other databases (%s). If the dump is malicious, it can read and change them. Load it into a server of its own, or take that risk: add ',shared' to the target"
+                    ("Nothing was restored: this server has other databases (%s). If the dump is malicious,"
+                                    + " it can read and change them. Load it into a server of its own, or take that risk: add ',shared' to the target")
                             .formatted(NameListFormat.abbreviate(others)));
         }
     }

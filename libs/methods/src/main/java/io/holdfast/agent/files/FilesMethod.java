@@ -275,7 +275,8 @@ public final class FilesMethod implements Method {
         if (result.errors() > 0) {
             return outcome.setState(Outcome.State.FAILED)
                     .setMessage(
-                            "%s%s not restored, or only in part; the job's log names each. %s files are restored. No file was replaced by an incomplete one. Remove the cause and restore those paths again, or take them from another backup"
+                            ("%s%s not restored, or only in part; the job's log names each. %s files are restored."
+                                            + " No file was replaced by an incomplete one. Remove the cause and restore those paths again, or take them from another backup")
                                     .formatted(
                                             result.errors(),
                                             result.errors() == 1 ? " path was" : " paths were",

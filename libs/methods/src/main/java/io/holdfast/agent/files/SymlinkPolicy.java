@@ -91,7 +91,8 @@ final class SymlinkPolicy {
         for (UntrustedLink untrusted : untrustedLinks) {
             if (!untrusted.mayLeadTo(end)) {
                 throw new JobFailed(
-                        "Source %s leads through the symlink %s, which a user can change, to files that this user does not own; nothing was backed up. If that is intended, name the real folder as the client's source"
+                        ("Source %s leads through the symlink %s, which a user can change, to files that this user does not own;"
+                                        + " nothing was backed up. If that is intended, name the real folder as the client's source")
                                 .formatted(source, untrusted.link()));
             }
         }

@@ -162,7 +162,8 @@ public final class EpochGuard {
 
     private static MissingEpochException unusableFile(Path file, String problem) {
         return new MissingEpochException(
-                "Epoch file %s %s. This process cannot serve, because it does not know which failovers it has seen. Admit it again: a node with holdfast readmit --config node.yml, a media agent by moving the file away while a server of the active site can reach it. Never copy the file of another process"
+                ("Epoch file %s %s. This process cannot serve, because it does not know which failovers it has seen. Admit it again: a node with holdfast readmit --config node.yml,"
+                                + " a media agent by moving the file away while a server of the active site can reach it. Never copy the file of another process")
                         .formatted(file, problem));
     }
 

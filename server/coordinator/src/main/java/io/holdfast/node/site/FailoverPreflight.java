@@ -136,7 +136,8 @@ record FailoverPreflight(
         return switch (state.role()) {
             case FENCED, RECONCILING ->
                     Optional.of(
-                            "This site is %s and behind failover %s. Let it join the active site. If that is permanently lost, --force continues from what this site has; what only the other one acknowledged is missing until it returns"
+                            ("This site is %s and behind failover %s. Let it join the active site. If that is permanently lost,"
+                                            + " --force continues from what this site has; what only the other one acknowledged is missing until it returns")
                                     .formatted(state.role(), state.promise()));
             case DRAINING ->
                     Optional.of(

@@ -550,7 +550,8 @@ public final class HealthChecks {
                 new Need(
                         "index",
                         "node " + f.node(),
-                        "The store of node %s has %s chunks, and memory for %s more; then clients are refused. Give its server more memory (-Xmx in HOLDFAST_JAVA_OPTS), and start it again. Check which clients sent them"
+                        ("The store of node %s has %s chunks, and memory for %s more; then clients are refused."
+                                        + " Give its server more memory (-Xmx in HOLDFAST_JAVA_OPTS), and start it again. Check which clients sent them")
                                 .formatted(f.node(), f.chunks(), f.free()),
                         "holdfast jobs"));
     }
