@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.catalog.CatalogException;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.UnreadableFileExplainer;
+import io.holdfast.importers.ForeignBackup;
 import io.holdfast.modeswitch.AddressResolver;
+import io.holdfast.reader.StoreSet;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Resource;
 import java.io.IOException;
@@ -162,6 +164,8 @@ class AdviceTest {
                         UnreadableFileExplainer.class,
                         ClusterState.class,
                         CatalogException.class,
+                        ForeignBackup.class,
+                        StoreSet.class,
                         HoldfastCommand.class)) {
             URI place = one.getProtectionDomain().getCodeSource().getLocation().toURI();
             int before = texts.size();
