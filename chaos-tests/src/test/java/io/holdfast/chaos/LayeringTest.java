@@ -1,9 +1,9 @@
 package io.holdfast.chaos;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -19,6 +19,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import io.holdfast.drill.process.SystemCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -576,7 +577,7 @@ class LayeringTest {
                 .dependOnClassesThat(
                         resideInAPackage("io.holdfast..")
                                 .and(not(resideInAnyPackage(in("drill.tree"), in("chaos.fault"))))
-                                .and(not(simpleName("SystemCommand"))))
+                                .and(not(belongToAnyOf(SystemCommand.class))))
                 .because("a mistake made twice by the same code would compare as equal")
                 .check(product);
     }

@@ -105,7 +105,9 @@ class DocsTest {
                         .filter(file -> file.toString().contains("/src/main/"))
                         .toList()) {
             for (String first :
-                    all("new (?:StatusView\\.)?Need\\(([^,]+),", Files.readString(source))) {
+                    all(
+                            "(?:new (?:StatusView\\.)?Need|Fact\\.stated)\\(([^,]+),",
+                            Files.readString(source))) {
                 kinds.addAll(all("\"([a-z-]+)\"", first));
             }
         }
