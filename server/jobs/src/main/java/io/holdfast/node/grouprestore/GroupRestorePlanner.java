@@ -84,16 +84,15 @@ public final class GroupRestorePlanner {
         checkArgument(
                 plan.pieces().size() <= TagRule.MOST_REFERENCES, "it has too many references");
         checkArgument(
-                !rules.isEmpty() && rules.size() <= TagRule.MOST,
-                "it has " + rules.size() + " rules");
+                !rules.isEmpty() && rules.size() <= TagRule.MOST, "it has %s rules", rules.size());
         checkArgument(
                 rules.stream().allMatch(rule -> rule.reference() < plan.pieces().size()),
                 "a rule names no reference");
         checkArgument(
                 plan.retrySeconds() >= 0
                         && plan.retrySeconds() <= GroupRestoreOrderCrypto.ORDER_TTL.toSeconds(),
-                "devices can be tried again for at most "
-                        + TimeSpan.of(GroupRestoreOrderCrypto.ORDER_TTL));
+                "devices can be tried again for at most %s",
+                TimeSpan.of(GroupRestoreOrderCrypto.ORDER_TTL));
         requireBelowJobLimit(queries.state(), plan.id());
         List<CatalogRecord> pieces = plan.pieces().stream().map(rowLookup).toList();
         List<ReferenceBackup> references =
@@ -213,7 +212,8 @@ public final class GroupRestorePlanner {
                     count >= 1
                             && count <= GroupRestoreOrderCrypto.MAX_PADS
                             && bytes.size() == ID_BYTES + count * GroupRestoreOrderCrypto.PAD_BYTES,
-                    "a key has " + bytes.size() + " bytes");
+                    "a key has %s bytes",
+                    bytes.size());
             pads.put(
                     WireCodec.uuid(bytes.substring(0, ID_BYTES), "client id"),
                     Base64.getEncoder().encodeToString(bytes.substring(ID_BYTES).toByteArray()));
