@@ -47,14 +47,14 @@ public final class ContainerBackend extends SupervisedBackend {
     private final Map<String, ContainerHost> hosts = new HashMap<>();
     private final List<Process> helperProcesses = new ArrayList<>();
 
-    private static final class Shipped extends GenericContainer<Shipped> {
+    static final class Shipped extends GenericContainer<Shipped> {
         Shipped(String program) {
             super("holdfast-" + program + ":" + Release.CURRENT);
             withImagePullPolicy(_ -> false);
         }
     }
 
-    private static final class ContainerHost extends Host {
+    static final class ContainerHost extends Host {
         final Shipped networkHolder;
         @Nullable Shipped program;
         int startCount;
