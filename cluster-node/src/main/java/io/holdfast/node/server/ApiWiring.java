@@ -50,9 +50,11 @@ import java.util.Set;
 
 /** Assembles the node's whole API, and serves it behind approval, authorization and audit: REST, enrolment and the console. */
 final class ApiWiring {
-    private ApiWiring() {}
+    private final NodeApi whole;
+    private final AccountService accounts;
+    private final OwnerWiring owners;
 
-    static void start(
+    ApiWiring(
             NodeParts parts,
             CoreWiring core,
             JobWiring jobs,
@@ -120,10 +122,9 @@ final class ApiWiring {
         apis.add(new BrowseService(router::queries, router, core.rpcClients, pieces));
         apis.add(new ImportService(router::queries, jobService, jobs.runner, certificates, clock));
         apis.add(new GroupRestoreService(router, stateStore, pieces, clock));
-        AccountService accounts =
-                new AccountService(router, stateStore, core.tls, config.identity(), clock);
+        accounts = new AccountService(router, stateStore, core.tls, config.identity(), clock);
         apis.add(accounts);
-        OwnerWiring owners =
+        owners =
                 parts.own(
                         new OwnerWiring(
                                 config,
@@ -154,10 +155,19 @@ final class ApiWiring {
                         jobs.protectionRecorder,
                         clock));
         apis.add(jobs.methodPush);
-        ApprovalClusterAccess clusterAccess = ApprovalClusterAccess.of(stateStore, router);
+
         var monitoring = new MonitoringService(router, status, services.metrics, services.alerts);
-        NodeApi whole = CallPolicies.routed(monitoring.addTo(Apis.of(apis.toArray())), router);
+        apis.add(monitoring);
+        whole = CallPolicies.routed(monitoring.addTo(Apis.of(apis.toArray())), router);
         wholeApi.bind(whole);
+    }
+
+    void serve(NodeParts parts, CoreWiring core, JobWiring jobs, ServiceWiring services)
+            throws IOException {
+        NodeConfig config = core.config;
+        RaftClusterStateStore stateStore = core.stateStore;
+        InstantSource clock = core.clock;
+        var clusterAccess = ApprovalClusterAccess.of(stateStore, services.router);
         ApprovalGate approvals =
                 new ApprovalGate(
                         config.node(),
@@ -202,8 +212,8 @@ final class ApiWiring {
                                     JoinAdmissionService.of(
                                             config,
                                             core.tls,
-                                            router,
-                                            api,
+                                            services.router,
+                                            whole,
                                             jobs.dialInListener::isConnected,
                                             core.alarms,
                                             clock),

@@ -55,6 +55,8 @@ public final class NodeServer implements AutoCloseable {
         SiteWiring site = new SiteWiring(parts, core, jobs, lateServices);
         ServiceWiring services = new ServiceWiring(parts, core, storage, jobs, site, wholeApi);
         lateServices.bind(services);
+        ApiWiring api = new ApiWiring(parts, core, jobs, site, services, wholeApi);
+        parts.requireBound(); // once it has joined, this node may lead and call any of them
 
         core.backoff.recordActivity(); // time spent opening a large store does not count as idle
         site.start(parts, core);
@@ -64,9 +66,8 @@ public final class NodeServer implements AutoCloseable {
         services.certificates.start(core.backoff);
         services.survivors.start();
         parts.own(services.auditSync).start(core.backoff);
-        ApiWiring.start(parts, core, jobs, site, services, wholeApi);
+        api.serve(parts, core, jobs, services);
         parts.own(services.rehearsals);
-        parts.requireBound();
     }
 
     /** Blocks until {@link #close}. */

@@ -18,8 +18,7 @@ public record MonitoringService(
         implements AlertApi {
 
     /** Serves the calls that {@code CoreApi} declares itself, and passes on the rest. Implementing it would mean implementing all its parts. */
-    public NodeApi addTo(NodeApi others) {
-        NodeApi rest = Apis.of(this, others);
+    public NodeApi addTo(NodeApi rest) {
         return Apis.answering(call ->
                 switch (call.name()) {
                     case "status" -> status();
