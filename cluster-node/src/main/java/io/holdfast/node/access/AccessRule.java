@@ -39,16 +39,13 @@ interface AccessRule {
     /** Requires the permission for any client. The handler checks and makes the call. */
     static <A> AccessRule withHandler(
             Permission permission, BiFunction<ClientScope, A, Object> handler) {
-        return anyScope(
-                permission,
-                (scope, call) ->
-                        withArgument(call, (A argument) -> handler.apply(scope, argument)));
+        return anyScope(permission, calling(handler));
     }
 
     /** Like {@link #withHandler}, but a caller with the permission for the whole cluster bypasses the handler. */
     static <A> AccessRule withHandlerIfLimited(
             Permission permission, BiFunction<ClientScope, A, Object> handler) {
-        return ifLimited(permission, withHandler(permission, handler));
+        return ifLimited(permission, calling(handler));
     }
 
     /** Like {@link #withHandlerIfLimited}, for a call without an argument. */
@@ -77,6 +74,10 @@ interface AccessRule {
     /** For a call whose argument is the backup's id. */
     static AccessRule forBackup(Permission permission) {
         return forBackup(permission, Function.identity());
+    }
+
+    private static <A> AccessRule calling(BiFunction<ClientScope, A, Object> handler) {
+        return (scope, call) -> withArgument(call, (A argument) -> handler.apply(scope, argument));
     }
 
     private static AccessRule ifLimited(Permission permission, AccessRule rule) {

@@ -64,6 +64,10 @@ public final class ApiException extends RuntimeException {
         return new ApiException(Kind.NOT_FOUND, message, next);
     }
 
+    public static ApiException unknown(String message, String next) {
+        return new ApiException(Kind.UNKNOWN, message, next);
+    }
+
     public static ApiException unavailable(String message, String next) {
         return new ApiException(Kind.UNAVAILABLE, message, next);
     }

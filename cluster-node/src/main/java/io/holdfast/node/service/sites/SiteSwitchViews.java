@@ -18,7 +18,6 @@ import io.holdfast.standard.Site;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** Describes the last change of the active site, and the next, from the cluster state. Pure. */
 public final class SiteSwitchViews {
@@ -48,8 +47,8 @@ public final class SiteSwitchViews {
                 // still be mapped.
                 ApiViewFactory.unmappedIdentifiers(
                         queries, to, c -> queries.noBackupReason(c, to).isEmpty()),
-                RehearsalReports.inShort(all(state, Resource.Type.REHEARSAL)),
-                all(state, Resource.Type.SCHEDULE)
+                RehearsalReports.inShort(StateResources.all(state, Resource.Type.REHEARSAL)),
+                StateResources.all(state, Resource.Type.SCHEDULE)
                         .map(ScheduleResource::of)
                         .filter(ScheduleResource::isOfRehearsals)
                         .map(s -> s.cron() + " (" + s.zone() + ")")
@@ -72,15 +71,11 @@ public final class SiteSwitchViews {
 
     /** Returns a site's contact persons, sorted by name. */
     public static List<StandingView.Contact> contacts(ClusterState state, Site site) {
-        return all(state, Resource.Type.CONTACT)
+        return StateResources.all(state, Resource.Type.CONTACT)
                 .map(ContactResource::of)
                 .filter(c -> c.site().orElse(site) == site)
                 .sorted(Comparator.comparing(ContactResource::name))
                 .map(c -> new StandingView.Contact(c.name(), c.phone()))
                 .toList();
-    }
-
-    private static Stream<Resource> all(ClusterState state, Resource.Type type) {
-        return StateResources.all(state, type);
     }
 }

@@ -1,6 +1,5 @@
 package io.holdfast.agent.orders;
 
-import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.agent.proto.v1.DownloadOrder;
@@ -9,6 +8,7 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Sha256;
 import io.holdfast.transport.auth.SignedBytes;
 import io.holdfast.transport.tls.TlsMaterial;
 import io.holdfast.transport.wire.RpcErrors;
@@ -85,7 +85,7 @@ public record DownloadPermit(UUID piece, String path) {
                             "holdfast request 1",
                             agent.identity().cluster().toString(),
                             "POST /api/v1/downloads",
-                            Hashing.sha256().hashBytes(order.getRequest().toByteArray()).toString(),
+                            Sha256.hex(order.getRequest().toByteArray()),
                             "");
             if (!text.toStringUtf8().startsWith(head)) {
                 throw new GeneralSecurityException("another request was signed");

@@ -1,11 +1,11 @@
 package io.holdfast.agent.disk;
 
-import com.google.common.hash.Hashing;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.DumpWriter;
 import io.holdfast.agent.stream.ImageSize;
 import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.standard.Sha256;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -232,8 +232,7 @@ final class GuestBackup {
         for (Map.Entry<String, QemuImage> image : images.entrySet()) {
             Path path = image.getValue().path();
             String identity = path + "\n" + Files.getAttribute(path, "unix:ino");
-            String digest =
-                    Hashing.sha256().hashString(identity, StandardCharsets.UTF_8).toString();
+            String digest = Sha256.hex(identity);
             identities.put(image.getKey(), digest.substring(0, 16));
         }
         return identities;

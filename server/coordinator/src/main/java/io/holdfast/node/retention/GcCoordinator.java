@@ -211,7 +211,7 @@ public final class GcCoordinator {
             return view(runCycle(true));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw ApiErrors.unknown(
+            throw ApiException.unknown(
                     "Interrupted during garbage collection", "See: holdfast gc status");
         }
     }

@@ -242,7 +242,8 @@ public final class SiteSwitchService {
         RunningSiteSwitch command = currentCommand();
         if (command != null) {
             command.result.completeExceptionally(
-                    ApiErrors.unknown("Node " + nodeId + " is stopping", "See: holdfast status"));
+                    ApiException.unknown(
+                            "Node " + nodeId + " is stopping", "See: holdfast status"));
         }
     }
 
@@ -257,12 +258,12 @@ public final class SiteSwitchService {
                     "The " + name + " failed: " + e.getMessage(),
                     "See: holdfast status, and the log of node " + nodeId);
         } catch (TimeoutException e) {
-            throw ApiErrors.unknown(
+            throw ApiException.unknown(
                     "The " + name + " did not end within " + timeout.toSeconds() + " s",
                     "See: holdfast status; repeat with the same operation id " + command.operation);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw ApiErrors.unknown("Interrupted during the " + name, "See: holdfast status");
+            throw ApiException.unknown("Interrupted during the " + name, "See: holdfast status");
         }
     }
 
@@ -351,7 +352,7 @@ public final class SiteSwitchService {
                 && event instanceof SiteEvent.Tick) {
             fail(
                     command,
-                    ApiErrors.unknown(
+                    ApiException.unknown(
                             "The switchover stalled: the cluster state decides which site becomes active",
                             "See: holdfast status"));
             return;
@@ -566,7 +567,7 @@ public final class SiteSwitchService {
                 break;
             }
         }
-        throw ApiErrors.unknown(
+        throw ApiException.unknown(
                 "Epoch %s is committed, but site %s was not seen active"
                         .formatted(opened, target.word()),
                 "See: holdfast status; if it stays so, run failover at site " + target.word());

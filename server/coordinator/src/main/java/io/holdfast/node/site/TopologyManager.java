@@ -6,7 +6,6 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.init.ClusterPlan;
-import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftMember;
@@ -323,7 +322,7 @@ public record TopologyManager(
                     || Thread.currentThread().isInterrupted()) {
                 String laggingNote =
                         lagging.isEmpty() ? "" : "; of the nodes, " + describeLagging(lagging);
-                throw ApiErrors.unknown(
+                throw ApiException.unknown(
                         "%s, and the change is not complete%s"
                                 .formatted(progressMessage, laggingNote),
                         "Run the same command again; see: holdfast node list");

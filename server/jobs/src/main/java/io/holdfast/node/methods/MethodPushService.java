@@ -20,7 +20,6 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobRunner;
-import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
@@ -528,7 +527,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                     .toList();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw ApiErrors.unknown("Node " + node + " is stopping", "Repeat it");
+            throw ApiException.unknown("Node " + node + " is stopping", "Repeat it");
         }
     }
 

@@ -19,11 +19,6 @@ public final class ApiErrors {
         }
     }
 
-    /** Returns the error for a request that may have taken effect. */
-    public static ApiException unknown(String message, String next) {
-        return new ApiException(ApiException.Kind.UNKNOWN, message, next);
-    }
-
     /** Returns a refusal that names the epoch of the node, and optionally its role. */
     public static ApiException refusedIn(
             Epoch epoch, @Nullable String role, String message, String next) {

@@ -170,7 +170,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
                     "Not written: " + e.getMessage(),
                     "Try again when a leader is elected; see: holdfast status");
         } catch (IOException e) {
-            throw ApiErrors.unknown(
+            throw ApiException.unknown(
                     "The response was lost, so the write may or may not have succeeded: "
                             + e.getMessage(),
                     "Check the result, then repeat with the same operation id " + operation);

@@ -4,6 +4,7 @@ import com.google.common.hash.Hashing;
 import com.google.common.io.BaseEncoding;
 import io.holdfast.node.init.SealingKey;
 import io.holdfast.standard.Letters;
+import io.holdfast.standard.Sha256;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -85,11 +86,7 @@ public record TotpFactor(SealingKey seed) {
     }
 
     private byte[] deriveBytes(String purpose, int count) {
-        return Arrays.copyOf(
-                Hashing.sha256()
-                        .hashString(seed.keyedHash(purpose), StandardCharsets.UTF_8)
-                        .asBytes(),
-                count);
+        return Arrays.copyOf(Sha256.of(seed.keyedHash(purpose)), count);
     }
 
     private static boolean codesMatch(String code, String typed) {
