@@ -1,8 +1,8 @@
 package io.holdfast.harness;
 
+import io.holdfast.harness.history.OptionNames;
 import io.holdfast.harness.checker.CheckResult;
 import io.holdfast.harness.checker.Verdict;
-import io.holdfast.harness.history.Names;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +19,7 @@ record RunResult(RunSpec spec, Path folder, List<CheckResult> checks) {
 
     /** Whether the checker that should find the planted bug has found a violation. */
     boolean foundPlantedBug() {
-        Optional<String> detector = spec.bug().map(Suite::detectingWorkload).map(Names::of);
+        Optional<String> detector = spec.bug().map(Suite::detectingWorkload).map(OptionNames::of);
         return checks.stream()
                 .filter(check -> check.verdict() == Verdict.INVALID)
                 .anyMatch(check -> detector.equals(Optional.of(check.name())));
@@ -30,7 +30,10 @@ record RunResult(RunSpec spec, Path folder, List<CheckResult> checks) {
         for (CheckResult check : checks) {
             text.append(
                     "  %-8s %-9s %s%n"
-                            .formatted(Names.of(check.verdict()), check.name(), check.summary()));
+                            .formatted(
+                                    OptionNames.of(check.verdict()),
+                                    check.name(),
+                                    check.summary()));
             check.problems().stream()
                     .limit(MAX_SHOWN_PROBLEMS)
                     .forEach(problem -> text.append("           ! ").append(problem).append('\n'));
@@ -40,13 +43,13 @@ record RunResult(RunSpec spec, Path folder, List<CheckResult> checks) {
                                 .formatted(check.problems().size() - MAX_SHOWN_PROBLEMS));
             }
         }
-        return text + Names.of(verdict()) + ": " + folder.resolve("report.html") + "\n";
+        return text + OptionNames.of(verdict()) + ": " + folder.resolve("report.html") + "\n";
     }
 
     Map<String, Object> toJson() {
         return new TreeMap<>(
                 Map.of(
-                        "verdict", Names.of(verdict()),
+                        "verdict", OptionNames.of(verdict()),
                         "command", spec.command(),
                         "folder", folder.toString(),
                         "checks", checks.stream().map(RunResult::checkToJson).toList()));
@@ -58,7 +61,7 @@ record RunResult(RunSpec spec, Path folder, List<CheckResult> checks) {
                         "name",
                         check.name(),
                         "verdict",
-                        Names.of(check.verdict()),
+                        OptionNames.of(check.verdict()),
                         "summary",
                         check.summary(),
                         "problems",

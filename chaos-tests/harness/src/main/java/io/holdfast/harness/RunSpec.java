@@ -1,11 +1,11 @@
 package io.holdfast.harness;
 
+import io.holdfast.harness.history.OptionNames;
 import io.holdfast.harness.bug.PlantedBug;
 import io.holdfast.harness.cluster.ClusterSpec;
 import io.holdfast.harness.cluster.Layout;
 import io.holdfast.harness.fault.Fault;
 import io.holdfast.harness.fault.FaultChoice;
-import io.holdfast.harness.history.Names;
 import io.holdfast.harness.workload.Workload;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -45,12 +45,12 @@ record RunSpec(
 
     String folderName() {
         String what =
-                bug.map(Names::of)
+                bug.map(OptionNames::of)
                         .orElse(
                                 faults.size() == 1
-                                        ? Names.of(faults.getFirst().fault())
+                                        ? OptionNames.of(faults.getFirst().fault())
                                         : faults.size() + "-faults");
-        return Names.of(layout) + "-" + what + "-" + seed;
+        return OptionNames.of(layout) + "-" + what + "-" + seed;
     }
 
     /** Returns the command line that repeats this run. */
@@ -60,7 +60,7 @@ record RunSpec(
                         workloads.size() == Workload.values().length
                                 ? "all"
                                 : workloads.stream()
-                                        .map(Names::of)
+                                        .map(OptionNames::of)
                                         .collect(Collectors.joining(",")),
                         faults.isEmpty()
                                 ? "none"
@@ -69,8 +69,8 @@ record RunSpec(
                                         .collect(Collectors.joining(",")),
                         seed,
                         BigDecimal.valueOf(minutes).stripTrailingZeros().toPlainString(),
-                        Names.of(layout),
-                        Names.of(backend),
-                        bug.map(planted -> " --plant " + Names.of(planted)).orElse(""));
+                        OptionNames.of(layout),
+                        OptionNames.of(backend),
+                        bug.map(planted -> " --plant " + OptionNames.of(planted)).orElse(""));
     }
 }

@@ -62,7 +62,7 @@ class ChaosCommandTest {
     void theManualNamesEverythingThatIsListed() throws Exception {
         String manual =
                 Files.readString(Path.of(System.getProperty("holdfast.sources"), "docs/chaos.md"));
-        Listing.json()
+        OptionListing.json()
                 .values()
                 .forEach(values ->
                         values.keySet()

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /** Runs an agent's jobs, and keeps their outcomes until a node acknowledges them. Thread-safe. */
 final class AgentJobRunner implements PackageReceiver.Jobs {
-    private static final Logger log = LoggerFactory.getLogger(MediaAgentService.class);
+    private static final Logger log = LoggerFactory.getLogger(AgentJobRunner.class);
 
     static final int MAX_RUNNING_JOBS = 2;
     static final int MAX_OPEN_JOBS = 64;

@@ -1,12 +1,12 @@
 package io.holdfast.harness.fault;
 
+import io.holdfast.harness.history.OptionNames;
 import io.holdfast.chaos.fault.FaultUnavailable;
 import io.holdfast.harness.cluster.Layout;
 import io.holdfast.harness.cluster.RunContext;
 import io.holdfast.harness.fault.FaultSchedule.PlannedFault;
 import io.holdfast.harness.fault.FaultSchedule.Round;
 import io.holdfast.harness.history.History;
-import io.holdfast.harness.history.Names;
 import io.holdfast.harness.history.OperationFailed;
 import io.holdfast.harness.history.OperationType;
 import io.holdfast.harness.history.Outcome;
@@ -65,7 +65,7 @@ public final class Nemesis {
             return;
         }
         PlannedFault planned = faults.getFirst();
-        String name = Names.of(planned.fault());
+        String name = OptionNames.of(planned.fault());
         History.Pending pending =
                 context.history()
                         .invoke(

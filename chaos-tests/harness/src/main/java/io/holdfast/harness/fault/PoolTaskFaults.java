@@ -1,5 +1,6 @@
 package io.holdfast.harness.fault;
 
+import io.holdfast.harness.history.OptionNames;
 import io.holdfast.agent.proto.v1.GridStanding;
 import io.holdfast.agent.proto.v1.RunningTask;
 import io.holdfast.chaos.fault.FaultUnavailable;
@@ -7,7 +8,6 @@ import io.holdfast.harness.cluster.Await;
 import io.holdfast.harness.cluster.PoolProbe;
 import io.holdfast.harness.cluster.RunContext;
 import io.holdfast.harness.cluster.SiteOperator;
-import io.holdfast.harness.history.Names;
 import io.holdfast.harness.history.OperationFailed;
 import io.holdfast.harness.history.OperationType;
 import io.holdfast.node.api.VerificationView;
@@ -225,7 +225,7 @@ final class PoolTaskFaults {
                         CLIENT_NAME,
                         OperationType.POOL_TASK,
                         victim,
-                        Map.of("fault", Names.of(fault), "task", kind, "hit", hit))
+                        Map.of("fault", OptionNames.of(fault), "task", kind, "hit", hit))
                 .perform(
                         COMPLETION_TIMEOUT,
                         () -> {

@@ -72,6 +72,7 @@ public record Operation(
     @Override
     public String toString() {
         return "%s #%d (%s%.1f s)"
-                .formatted(Names.of(type), id, node.isEmpty() ? "" : node + ", ", start / 1e6);
+                .formatted(
+                        OptionNames.of(type), id, node.isEmpty() ? "" : node + ", ", start / 1e6);
     }
 }

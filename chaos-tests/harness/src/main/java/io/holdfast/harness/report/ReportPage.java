@@ -1,11 +1,11 @@
 package io.holdfast.harness.report;
 
+import io.holdfast.harness.history.OptionNames;
 import static io.holdfast.harness.report.Svg.escape;
 
 import io.holdfast.harness.checker.CheckResult;
 import io.holdfast.harness.checker.RecoveryTimes;
 import io.holdfast.harness.checker.Verdict;
-import io.holdfast.harness.history.Names;
 import io.holdfast.harness.history.Operation;
 import io.holdfast.harness.history.OperationType;
 import java.util.List;
@@ -50,7 +50,7 @@ public final class ReportPage {
                         : RecoveryTimes.of(history);
         return "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width\">"
                 + "<title>Chaos run: "
-                + Names.of(Verdict.of(checks))
+                + OptionNames.of(Verdict.of(checks))
                 + "</title><style>"
                 + STYLE
                 + "</style>"
@@ -90,7 +90,7 @@ public final class ReportPage {
     }
 
     private static String verdict(Verdict verdict) {
-        return "<b class=\"%1$s\">%1$s</b>".formatted(Names.of(verdict));
+        return "<b class=\"%1$s\">%1$s</b>".formatted(OptionNames.of(verdict));
     }
 
     private static String checkRow(CheckResult check) {

@@ -1,17 +1,17 @@
 package io.holdfast.harness;
 
+import io.holdfast.harness.history.OptionNames;
 import io.holdfast.harness.bug.PlantedBug;
 import io.holdfast.harness.cluster.Layout;
 import io.holdfast.harness.fault.Fault;
-import io.holdfast.harness.history.Names;
 import io.holdfast.harness.workload.Workload;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Function;
 
 /** What {@code ops/chaos --list} prints: the values of each option, with their descriptions. */
-final class Listing {
-    private Listing() {}
+final class OptionListing {
+    private OptionListing() {}
 
     static Map<String, Map<String, String>> json() {
         Map<String, Map<String, String>> options = new LinkedHashMap<>();
@@ -54,7 +54,7 @@ final class Listing {
             E[] values, Function<E, String> description) {
         Map<String, String> byName = new LinkedHashMap<>();
         for (E value : values) {
-            byName.put(Names.of(value), description.apply(value));
+            byName.put(OptionNames.of(value), description.apply(value));
         }
         return byName;
     }
