@@ -1242,7 +1242,7 @@ class CommandTest {
         assertThat(r.json().get("epoch").asText()).isEqualTo("3.dr");
         assertThat(r.err()).contains("m").contains("go on").doesNotContain("epoch");
         assertThat(DR.asked).containsOnly("health");
-        LOCAL.problem = new ApiException(ApiException.Kind.UNKNOWN, "perhaps", "look");
+        LOCAL.problem = ApiException.unknown("perhaps", "look");
         assertThat(asked("backup", "crit").code()).isEqualTo(ExitCode.UNKNOWN);
         LOCAL.problem = new ApiException(ApiException.Kind.UNAVAILABLE, "not now", "wait");
         assertThat(asked("backup", "crit").code()).as("the other node takes it").isZero();

@@ -97,7 +97,7 @@ class AuditOverRestTest {
                         cluster.start("d1"),
                         Apis.answering(call -> {
                             if (answerIsLost) {
-                                throw new ApiException(ApiException.Kind.UNKNOWN, "no answer", "");
+                                throw ApiException.unknown("no answer", "");
                             }
                             return call.on(asNode);
                         }));

@@ -156,8 +156,7 @@ public final class GroupRestoresCommand extends ApiCommand {
                     }
                 }
                 if (System.nanoTime() - lastContact > NO_LEADER_TIMEOUT.toNanos()) {
-                    throw new ApiException(
-                            ApiException.Kind.UNKNOWN,
+                    throw ApiException.unknown(
                             "The outcome of group restore %s is not known: no active site reports it."
                                     .formatted(id),
                             "It continues when one is active, also after a failover. " + later);

@@ -209,8 +209,7 @@ public final class CommandRun {
         } catch (JsonProcessingException _) {
             // The parser's message is dropped, because it quotes the output.
         }
-        throw new ApiException(
-                ApiException.Kind.UNKNOWN,
+        throw ApiException.unknown(
                 "Command " + spec.commandName() + " has given no result so far.",
                 "Look at it under All commands before you repeat it.");
     }

@@ -53,8 +53,7 @@ public final class BackgroundTask<T> {
                         LOG.error("Operation {} of the console has failed", id, e);
                         complete(
                                 null,
-                                new ApiException(
-                                        ApiException.Kind.UNKNOWN,
+                                ApiException.unknown(
                                         "Operation " + id + " ended without an answer.",
                                         "The log of this node has the details."));
                     }
