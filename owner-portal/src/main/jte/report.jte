@@ -5,7 +5,7 @@
 @param PortalRequest stay
 @param BackupReport model
 !{var total = model.total(); var rated = total.ratedOutcomes(); var lines = model.lines(); var parts = model.statsByPeriod();}
-!{gg.jte.Content heads = @`<th class="num p2">Backups</th><th class="num">Good</th><th class="num p2">Uploaded</th><th class="num p2">Backup takes</th><th class="num p2">Restores</th><th class="num">Restore takes</th>`;}
+!{gg.jte.Content heads = @`<th class="num p2">Backups</th><th class="num">Successful</th><th class="num p2">Uploaded</th><th class="num p2">Backup takes</th><th class="num p2">Restores</th><th class="num">Restore takes</th>`;}
 @template.page(stay = stay, title = "Report", at = "report", content = @`
   <form class="filters" action="/report" aria-label="Report">
     <select class="auto" name="system" aria-label="Systems"><option value="">All my systems</option>
@@ -20,10 +20,10 @@
     <header class="head"><div><h1>Backups of ${lines.size() == 1 ? lines.getFirst().system().name() : PageFormat.count(lines.size(), "system")}, last ${BackupReport.periodLabel(model.days())}</h1>
       <p>${stay.formatDay(model.firstDay())} to ${stay.formatDay(model.lastDay())}, UTC. For ${stay.user().name()}.</p></div></header>
     @if(!model.complete())<p class="notice warn">@template.kit.i("warn")<span><b>These numbers are not complete.</b> The portal is still fetching jobs from the backup cluster.</span></p>@endif
-    @if(rated.due() > 0)<p class="sentence">Of <b>${PageFormat.count(rated.due(), "backup")}</b>, <b>${rated.percent()}</b> were good.@if(total.restoresFailed() > 0) <b>${PageFormat.count(total.restoresFailed(), "restore")}</b> failed.@elseif(total.restores() > 0) Every restore worked.@endif</p>@endif
+    @if(rated.due() > 0)<p class="sentence">Of <b>${PageFormat.count(rated.due(), "backup")}</b>, <b>${rated.percent()}</b> were successful.@if(total.restoresFailed() > 0) <b>${PageFormat.count(total.restoresFailed(), "restore")}</b> failed.@elseif(total.restores() > 0) Every restore worked.@endif</p>@endif
     <div class="figures block space2">
-      <div><span class="label">Good backups</span><b>${rated.percent()}</b><span class="soft">${PageFormat.count(total.failed())} failed, ${PageFormat.count(total.missed())} missed@if(total.cancelled() > 0); ${PageFormat.count(total.cancelled())} cancelled are not counted@endif</span></div>
-      <div><span class="label">At two sites</span><b>${PageFormat.count(total.atBoth())}</b><span class="soft">of ${PageFormat.count(total.good())} good</span></div>
+      <div><span class="label">Successful backups</span><b>${rated.percent()}</b><span class="soft">${PageFormat.count(total.failed())} failed, ${PageFormat.count(total.missed())} missed@if(total.cancelled() > 0); ${PageFormat.count(total.cancelled())} cancelled are not counted@endif</span></div>
+      <div><span class="label">At two sites</span><b>${PageFormat.count(total.atBoth())}</b><span class="soft">of ${PageFormat.count(total.good())} successful</span></div>
       <div><span class="label">Restores</span><b>${PageFormat.count(total.restores())} <small>of ${PageFormat.count(total.restores() + total.restoresFailed())}</small></b><span class="soft">${Sizes.of(total.restoredBytes())}, tests among them</span></div>
       <div><span class="label">Uploaded</span><b>${Sizes.of(total.storedBytes())}</b><span class="soft">after deduplication</span></div>
     </div>

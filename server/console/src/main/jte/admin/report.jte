@@ -6,7 +6,7 @@
 @param ConsoleRequest visit
 @param ReportPage model
 !{var report = model.report(); var group = model.scope().group();}
-!{gg.jte.Content heads = @`<th class="num">Success</th><th class="num p2">Good</th><th class="num p2">Failed</th><th class="num p2">Missed</th><th class="num p2">Uploaded</th>`;}
+!{gg.jte.Content heads = @`<th class="num">Success rate</th><th class="num p2">Successful</th><th class="num p2">Failed</th><th class="num p2">Missed</th><th class="num p2">Uploaded</th>`;}
 @template.kit.page(visit = visit, title = "Report", content = @`
 <div class="head">
   <div><h1>${report == null ? "There is no report to show" : AdminReportText.headline(report)}</h1>

@@ -12,7 +12,7 @@
 @template.kit.page(visit = visit, title = "Clients", content = @`
 <div class="head" id="head" data-live>
   <div><h1>${model.title()}</h1>
-    @if(month.due() > 0)<p>${PageFormat.count(month.good())} of ${PageFormat.count(month.due(), "backup")} of the last 30 days were good: ${month.percent()}. The worst clients come first.</p>@endif</div>
+    @if(month.due() > 0)<p>${PageFormat.count(month.good())} of ${PageFormat.count(month.due(), "backup")} of the last 30 days were successful: ${month.percent()}. The worst clients come first.</p>@endif</div>
   <div class="row">@template.kit.cli(PageLinks.command("history"))
     @if(visit.rights().maySomewhere(Permission.CLIENTS))<a class="btn primary" href="/start/client">@template.kit.i("plus")Add a client</a>@endif</div>
 </div>
@@ -38,7 +38,7 @@
     <div class="empty">@template.kit.i("search")<h2>No client matches</h2><a class="btn" href="/clients">All clients</a></div>
   @else
     <table>
-      <thead><tr><th>Client</th><th>Last 28 days</th><th>Newest backup</th><th class="num p3">Good in 30 days</th><th class="num p2">Size</th><th class="p2">After a loss of local</th><th class="p3">Policy</th></tr></thead>
+      <thead><tr><th>Client</th><th>Last 28 days</th><th>Newest backup</th><th class="num p3">Success in 30 days</th><th class="num p2">Size</th><th class="p2">After a loss of local</th><th class="p3">Policy</th></tr></thead>
       <tbody>
       @for(var client : rows)
         !{var loss = model.siteLossImpact(client);}

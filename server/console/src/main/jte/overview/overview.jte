@@ -39,7 +39,7 @@
       <p class="warn">@template.kit.i("unknown") Unknown. ${model.history().map(HistoryView::unknown).orElse("")}</p>
     @else
       <table class="grid">
-        <thead><tr><th>Last</th><th class="num">Good</th><th class="num">At one site</th><th class="num">Failed</th><th class="num">Missed</th></tr></thead>
+        <thead><tr><th>Last</th><th class="num">Successful</th><th class="num">At one site</th><th class="num">Failed</th><th class="num">Missed</th></tr></thead>
         <tbody>
           @for(var period : model.periods())
             !{var sum = period.outcomes();}

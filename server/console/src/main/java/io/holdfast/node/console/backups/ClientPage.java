@@ -119,7 +119,7 @@ public record ClientPage(
             return PageFormat.count(all.due(), "backup") + ", all copied to both sites";
         }
         return PageFormat.count(all.good())
-                + " good ("
+                + " successful ("
                 + all.percent()
                 + ")"
                 + countSuffix(all.good() - all.atBoth(), "of them at one site")

@@ -139,7 +139,7 @@ public record OverviewPage(
             figures.add(
                     new Figure(
                             "/jobs?days=1",
-                            "Good backups, 24 hours",
+                            "Successful, 24 hours",
                             PageFormat.count(day.good()),
                             "of " + PageFormat.count(day.due()),
                             day.failed() + day.missed() > 0 ? "warn" : "soft",
@@ -157,7 +157,7 @@ public record OverviewPage(
             figures.add(
                     new Figure(
                             troubled == 0 ? "/clients" : "/clients?show=attention",
-                            "Have a good backup",
+                            "Have a successful backup",
                             PageFormat.count(countClients(c -> c.newest() != null)),
                             "of " + PageFormat.count(countClients(_ -> true), "client"),
                             troubled == 0 ? "soft" : "warn",
