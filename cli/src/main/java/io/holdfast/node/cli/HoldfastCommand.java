@@ -436,6 +436,19 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
                                     .build());
         }
         line.getCommandSpec().usageMessage().sortOptions(false).abbreviateSynopsis(true);
+        line.getHelpSectionMap().put("footer", HoldfastCommand::renderFooter);
         line.getSubcommands().values().forEach(HoldfastCommand::addStandardOptions);
+    }
+
+    /** Wraps prose only, because a wrapped example cannot be pasted. */
+    private static String renderFooter(CommandLine.Help help) {
+        var usage = help.commandSpec().usageMessage();
+        StringBuilder text = new StringBuilder();
+        for (String line : usage.footer()) {
+            boolean isExample = line.startsWith("Example:") || line.startsWith(" ");
+            int width = usage.width() + (isExample ? line.length() : 0);
+            CommandLine.Help.join(help.ansi(), width, true, new String[] {line}, text);
+        }
+        return text.toString();
     }
 }

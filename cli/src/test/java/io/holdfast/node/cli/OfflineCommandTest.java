@@ -293,4 +293,11 @@ class OfflineCommandTest {
         Path mbr = NodeConfig.load(cluster.resolve("nodes/l1/node.yml")).mbr();
         assertThat(made.out()).contains("a copy of " + mbr, "after the node's first start");
     }
+
+    @Test
+    void examplesAreNotWrappedSoThatTheyCanBePasted() {
+        assertThat(holdfast("key", "rotate", "--help").out())
+                .contains(
+                        "--root /mnt/usb/root --passphrase-file old.txt --new-passphrase-file new.txt\n");
+    }
 }
