@@ -92,7 +92,8 @@ class KeysIT {
                             };
             cluster.sh("chattr +i cluster/operator/identity");
             try {
-                run(1, cluster.passphrase, rotateTo.apply(second));
+                assertThat(run(1, cluster.passphrase, rotateTo.apply(second)))
+                        .contains("The leaked keys work until");
                 assertThat(run(1, second, rotateTo.apply(second))).contains("It is continued");
             } finally {
                 cluster.sh("chattr -i cluster/operator/identity");

@@ -216,6 +216,8 @@ final class KeyRotateCommand extends ApiCommand {
             CertificateAuthority members =
                     rootCa.map(ca -> IssuerRotation.successor(ca, editor.memberCa()))
                             .orElse(editor.memberCa());
+            output.note(
+                    "Rotating. The leaked keys work until this command has succeeded: if it is interrupted, repeat it.");
             Saved<?> saved = editor.rotate(fresh, members);
             if (rootCa.isPresent()) {
                 OperatorKeyringFiles.resealRoot(
