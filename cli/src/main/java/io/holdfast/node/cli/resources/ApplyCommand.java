@@ -345,7 +345,7 @@ public final class ApplyCommand extends ApiCommand {
         }
         return "Not in the file, left unchanged: "
                 + CliFormat.names(plan.others())
-                + (prune ? ".\n" : ". To remove them: --prune.\n");
+                + (prune ? ".\n" : ". --prune removes those of the kinds that the file lists.\n");
     }
 
     private static String formatTotals(ApplyPlan plan, String prefix) {
