@@ -167,6 +167,7 @@ class KeysIT {
                     .contains("ada")
                     .doesNotContain("init");
             assertOnlyOpens(ada, second);
+            cluster.awaitStatus(s -> s.replication().equals("SYNC"));
 
             byte[] leaked = Files.readAllBytes(cluster.launch.storeFolder("l1").resolve("KEYS"));
             UUID fresh = rotate(ada, third, rotate);
