@@ -40,10 +40,13 @@ final class MarkMerge {
                     BackupMarks ours = BackupMarks.of(plan.state(), marks.client());
                     BackupMarks merged = ours;
                     for (BackupMarks.MarkedBackup entry : added) {
-                        if (entry.mark() != BackupMark.GOOD || ours.isCleanAt(entry.timeMicros())) {
+                        if (entry.mark() != BackupMark.GOOD || !wasJudgedBad(entry, ours, theirs)) {
                             merged = with(merged, entry, entry.piece(), entry.timeMicros());
                         }
                     }
+                    var entries =
+                            merged.entries().stream().map(entry -> unlessDisputed(entry, ours));
+                    merged = new BackupMarks(ours.client(), entries.toList(), ours.version());
                     merged = withInherited(merged, added, marks, theirs);
                     if (!merged.equals(ours)) {
                         plan.add(
@@ -80,6 +83,29 @@ final class MarkMerge {
             }
         }
         return merged;
+    }
+
+    /** A good mark that this site disputes becomes a suspect one. Without any, the backup could inherit a bad mark and expire. */
+    private static BackupMarks.MarkedBackup unlessDisputed(
+            BackupMarks.MarkedBackup entry, BackupMarks ours) {
+        if (entry.mark() != BackupMark.GOOD || ours.isCleanAt(entry.timeMicros())) {
+            return entry;
+        }
+        String reason = "only the returned site has set a good mark";
+        return ours.directMark(entry.piece())
+                .orElseGet(() ->
+                        new BackupMarks.MarkedBackup(
+                                entry.piece(), entry.timeMicros(), BackupMark.SUSPECT, reason));
+    }
+
+    /** A bad mark set here judges only the backups that this site had. */
+    private static boolean wasJudgedBad(
+            BackupMarks.MarkedBackup entry, BackupMarks ours, ClusterState theirs) {
+        return ours.isBadAt(entry.timeMicros())
+                && theirs.jobsOf(ours.client()).stream()
+                        .filter(JobRecord::isUnprotectedPiece)
+                        .flatMap(job -> job.row().stream())
+                        .noneMatch(row -> row.piece().equals(entry.piece()));
     }
 
     private static BackupMarks with(

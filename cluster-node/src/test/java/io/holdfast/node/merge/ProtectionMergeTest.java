@@ -136,6 +136,8 @@ class ProtectionMergeTest {
         "-S--,---,-SSS",
         "BG--,--S,BGSS",
         "-G--,B--,BBBB",
+        "---G,B--,BBBS",
+        "BG--,S--,BSSS",
         "-S--,B--,BBBB",
         "-B--,-G-,-BBB",
         "B---,-G-,BG-B"
@@ -160,6 +162,21 @@ class ProtectionMergeTest {
                                                 .orElse("-"))
                                 .collect(Collectors.joining()))
                 .isEqualTo(expected);
+    }
+
+    @Test
+    void aDisputedGoodMarkMakesItsBackupSuspectSoThatItCannotExpireAsBad() {
+        List<JobRecord> jobs = new ArrayList<>(List.of(local.markProtected(backUp(CRIT, 1))));
+        mark(local, jobs, "S");
+        SplitSites sites = SplitSites.after(local);
+        for (int i = 2; i <= 4; i++) {
+            jobs.add(backUp(CRIT, i));
+        }
+        mark(local, jobs, "-BGS");
+
+        assertThat(BackupMarks.of(sites.merge(), CRIT).entries())
+                .extracting(entry -> entry.mark().name())
+                .containsExactly("SUSPECT", "BAD", "SUSPECT", "SUSPECT");
     }
 
     private static void mark(TestCluster site, List<JobRecord> jobs, String letters) {

@@ -102,6 +102,10 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
         return inEffectAt(timeMicros).filter(entry -> entry.mark() != BackupMark.GOOD).isEmpty();
     }
 
+    public boolean isBadAt(long timeMicros) {
+        return inEffectAt(timeMicros).filter(entry -> entry.mark() == BackupMark.BAD).isPresent();
+    }
+
     private Optional<MarkedBackup> inEffectAt(long timeMicros) {
         return entries.reversed().stream()
                 .filter(entry -> entry.timeMicros() <= timeMicros)
@@ -120,10 +124,7 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
 
     /** Adds a suspect mark, unless the backup already has a mark or counts as bad. */
     public BackupMarks withSuspect(UUID piece, long timeMicros, String reason) {
-        if (directMark(piece).isPresent()
-                || inEffectAt(timeMicros)
-                        .filter(entry -> entry.mark() == BackupMark.BAD)
-                        .isPresent()) {
+        if (directMark(piece).isPresent() || isBadAt(timeMicros)) {
             return this;
         }
         List<MarkedBackup> next = new ArrayList<>(entries);
