@@ -1,6 +1,5 @@
 package io.holdfast.harness;
 
-import io.holdfast.harness.history.OptionNames;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.holdfast.harness.bug.PlantedBug;
 import io.holdfast.harness.checker.Verdict;
@@ -8,6 +7,7 @@ import io.holdfast.harness.cluster.ClusterSpec.Backend;
 import io.holdfast.harness.cluster.Layout;
 import io.holdfast.harness.fault.Fault;
 import io.holdfast.harness.fault.FaultChoice;
+import io.holdfast.harness.history.OptionNames;
 import io.holdfast.harness.workload.Workload;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -1,9 +1,9 @@
 package io.holdfast.harness;
 
-import io.holdfast.harness.history.OptionNames;
 import io.holdfast.harness.bug.PlantedBug;
 import io.holdfast.harness.cluster.Layout;
 import io.holdfast.harness.fault.Fault;
+import io.holdfast.harness.history.OptionNames;
 import io.holdfast.harness.workload.Workload;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.holdfast.harness;
 
-import io.holdfast.harness.history.OptionNames;
 import io.holdfast.harness.checker.CheckResult;
 import io.holdfast.harness.checker.Verdict;
+import io.holdfast.harness.history.OptionNames;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

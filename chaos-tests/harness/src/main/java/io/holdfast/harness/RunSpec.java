@@ -1,11 +1,11 @@
 package io.holdfast.harness;
 
-import io.holdfast.harness.history.OptionNames;
 import io.holdfast.harness.bug.PlantedBug;
 import io.holdfast.harness.cluster.ClusterSpec;
 import io.holdfast.harness.cluster.Layout;
 import io.holdfast.harness.fault.Fault;
 import io.holdfast.harness.fault.FaultChoice;
+import io.holdfast.harness.history.OptionNames;
 import io.holdfast.harness.workload.Workload;
 import java.math.BigDecimal;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package io.holdfast.harness.fault;
 
-import io.holdfast.harness.history.OptionNames;
 import io.holdfast.chaos.fault.FaultUnavailable;
 import io.holdfast.harness.cluster.Layout;
 import io.holdfast.harness.cluster.RunContext;
@@ -9,6 +8,7 @@ import io.holdfast.harness.fault.FaultSchedule.Round;
 import io.holdfast.harness.history.History;
 import io.holdfast.harness.history.OperationFailed;
 import io.holdfast.harness.history.OperationType;
+import io.holdfast.harness.history.OptionNames;
 import io.holdfast.harness.history.Outcome;
 import io.holdfast.node.api.StatusView;
 import java.io.IOException;

@@ -1,6 +1,5 @@
 package io.holdfast.harness.fault;
 
-import io.holdfast.harness.history.OptionNames;
 import io.holdfast.agent.proto.v1.GridStanding;
 import io.holdfast.agent.proto.v1.RunningTask;
 import io.holdfast.chaos.fault.FaultUnavailable;
@@ -10,6 +9,7 @@ import io.holdfast.harness.cluster.RunContext;
 import io.holdfast.harness.cluster.SiteOperator;
 import io.holdfast.harness.history.OperationFailed;
 import io.holdfast.harness.history.OperationType;
+import io.holdfast.harness.history.OptionNames;
 import io.holdfast.node.api.VerificationView;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;

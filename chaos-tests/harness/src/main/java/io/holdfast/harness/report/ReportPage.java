@@ -1,6 +1,5 @@
 package io.holdfast.harness.report;
 
-import io.holdfast.harness.history.OptionNames;
 import static io.holdfast.harness.report.Svg.escape;
 
 import io.holdfast.harness.checker.CheckResult;
@@ -8,6 +7,7 @@ import io.holdfast.harness.checker.RecoveryTimes;
 import io.holdfast.harness.checker.Verdict;
 import io.holdfast.harness.history.Operation;
 import io.holdfast.harness.history.OperationType;
+import io.holdfast.harness.history.OptionNames;
 import java.util.List;
 import java.util.Locale;
 import java.util.OptionalDouble;

@@ -1,8 +1,8 @@
 package io.holdfast.harness.report;
 
-import io.holdfast.harness.history.OptionNames;
 import io.holdfast.harness.history.Operation;
 import io.holdfast.harness.history.OperationType;
+import io.holdfast.harness.history.OptionNames;
 import io.holdfast.harness.history.Outcome;
 import java.util.HashSet;
 import java.util.List;
