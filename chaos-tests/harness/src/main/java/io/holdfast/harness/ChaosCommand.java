@@ -7,7 +7,7 @@ import io.holdfast.harness.cluster.ClusterSpec.Backend;
 import io.holdfast.harness.cluster.Layout;
 import io.holdfast.harness.fault.Fault;
 import io.holdfast.harness.fault.FaultChoice;
-import io.holdfast.harness.history.OptionNames;
+import io.holdfast.harness.history.EnumNames;
 import io.holdfast.harness.workload.Workload;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -136,10 +136,10 @@ public final class ChaosCommand implements Callable<Integer> {
     private final CommandLine commandLine = new CommandLine(this);
 
     private ChaosCommand() {
-        registerConverter(Layout.class, name -> OptionNames.parse(Layout.class, name));
-        registerConverter(Backend.class, name -> OptionNames.parse(Backend.class, name));
-        registerConverter(PlantedBug.class, name -> OptionNames.parse(PlantedBug.class, name));
-        registerConverter(Suite.class, name -> OptionNames.parse(Suite.class, name));
+        registerConverter(Layout.class, name -> EnumNames.parse(Layout.class, name));
+        registerConverter(Backend.class, name -> EnumNames.parse(Backend.class, name));
+        registerConverter(PlantedBug.class, name -> EnumNames.parse(PlantedBug.class, name));
+        registerConverter(Suite.class, name -> EnumNames.parse(Suite.class, name));
         registerConverter(Duration.class, ChaosCommand::parseDuration);
         commandLine
                 .setOverwrittenOptionsAllowed(false)
@@ -259,13 +259,13 @@ public final class ChaosCommand implements Callable<Integer> {
         if (suite != null) {
             rejectCombination("--suite", "--workload", "--minutes", "--plant", "--soak");
             if (suite != Suite.MATRIX) {
-                rejectCombination("--suite " + OptionNames.of(suite), "--fault");
+                rejectCombination("--suite " + EnumNames.of(suite), "--fault");
             } else if (choices.isEmpty()) {
                 throw new ParameterException(
                         commandLine, "--suite matrix needs at least one fault");
             }
             if (suite == Suite.LAYOUTS || suite == Suite.POOL || suite == Suite.BUGS) {
-                rejectCombination("--suite " + OptionNames.of(suite), "--layout");
+                rejectCombination("--suite " + EnumNames.of(suite), "--layout");
             }
             return suite.runs(layout, backend, choices, seed == null ? 1 : seed).iterator();
         }
@@ -287,7 +287,7 @@ public final class ChaosCommand implements Callable<Integer> {
                                 parseList(
                                         "--workload",
                                         workloads,
-                                        name -> OptionNames.parse(Workload.class, name)));
+                                        name -> EnumNames.parse(Workload.class, name)));
         return LongStream.iterate(first, n -> n + 1)
                 .limit(soak == null ? 1 : Long.MAX_VALUE)
                 .mapToObj(n ->

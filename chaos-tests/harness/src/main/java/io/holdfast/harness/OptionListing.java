@@ -3,7 +3,7 @@ package io.holdfast.harness;
 import io.holdfast.harness.bug.PlantedBug;
 import io.holdfast.harness.cluster.Layout;
 import io.holdfast.harness.fault.Fault;
-import io.holdfast.harness.history.OptionNames;
+import io.holdfast.harness.history.EnumNames;
 import io.holdfast.harness.workload.Workload;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -54,7 +54,7 @@ final class OptionListing {
             E[] values, Function<E, String> description) {
         Map<String, String> byName = new LinkedHashMap<>();
         for (E value : values) {
-            byName.put(OptionNames.of(value), description.apply(value));
+            byName.put(EnumNames.of(value), description.apply(value));
         }
         return byName;
     }

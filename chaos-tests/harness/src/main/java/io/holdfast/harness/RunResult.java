@@ -2,7 +2,7 @@ package io.holdfast.harness;
 
 import io.holdfast.harness.checker.CheckResult;
 import io.holdfast.harness.checker.Verdict;
-import io.holdfast.harness.history.OptionNames;
+import io.holdfast.harness.history.EnumNames;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +19,7 @@ record RunResult(RunSpec spec, Path folder, List<CheckResult> checks) {
 
     /** Whether the checker that should find the planted bug has found a violation. */
     boolean foundPlantedBug() {
-        Optional<String> detector = spec.bug().map(Suite::detectingWorkload).map(OptionNames::of);
+        Optional<String> detector = spec.bug().map(Suite::detectingWorkload).map(EnumNames::of);
         return checks.stream()
                 .filter(check -> check.verdict() == Verdict.INVALID)
                 .anyMatch(check -> detector.equals(Optional.of(check.name())));
@@ -31,9 +31,7 @@ record RunResult(RunSpec spec, Path folder, List<CheckResult> checks) {
             text.append(
                     "  %-8s %-9s %s%n"
                             .formatted(
-                                    OptionNames.of(check.verdict()),
-                                    check.name(),
-                                    check.summary()));
+                                    EnumNames.of(check.verdict()), check.name(), check.summary()));
             check.problems().stream()
                     .limit(MAX_SHOWN_PROBLEMS)
                     .forEach(problem -> text.append("           ! ").append(problem).append('\n'));
@@ -43,13 +41,13 @@ record RunResult(RunSpec spec, Path folder, List<CheckResult> checks) {
                                 .formatted(check.problems().size() - MAX_SHOWN_PROBLEMS));
             }
         }
-        return text + OptionNames.of(verdict()) + ": " + folder.resolve("report.html") + "\n";
+        return text + EnumNames.of(verdict()) + ": " + folder.resolve("report.html") + "\n";
     }
 
     Map<String, Object> toJson() {
         return new TreeMap<>(
                 Map.of(
-                        "verdict", OptionNames.of(verdict()),
+                        "verdict", EnumNames.of(verdict()),
                         "command", spec.command(),
                         "folder", folder.toString(),
                         "checks", checks.stream().map(RunResult::checkToJson).toList()));
@@ -61,7 +59,7 @@ record RunResult(RunSpec spec, Path folder, List<CheckResult> checks) {
                         "name",
                         check.name(),
                         "verdict",
-                        OptionNames.of(check.verdict()),
+                        EnumNames.of(check.verdict()),
                         "summary",
                         check.summary(),
                         "problems",

@@ -5,7 +5,7 @@ import io.holdfast.harness.cluster.ClusterSpec;
 import io.holdfast.harness.cluster.Layout;
 import io.holdfast.harness.fault.Fault;
 import io.holdfast.harness.fault.FaultChoice;
-import io.holdfast.harness.history.OptionNames;
+import io.holdfast.harness.history.EnumNames;
 import io.holdfast.harness.workload.Workload;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -45,12 +45,12 @@ record RunSpec(
 
     String folderName() {
         String what =
-                bug.map(OptionNames::of)
+                bug.map(EnumNames::of)
                         .orElse(
                                 faults.size() == 1
-                                        ? OptionNames.of(faults.getFirst().fault())
+                                        ? EnumNames.of(faults.getFirst().fault())
                                         : faults.size() + "-faults");
-        return OptionNames.of(layout) + "-" + what + "-" + seed;
+        return EnumNames.of(layout) + "-" + what + "-" + seed;
     }
 
     /** Returns the command line that repeats this run. */
@@ -60,7 +60,7 @@ record RunSpec(
                         workloads.size() == Workload.values().length
                                 ? "all"
                                 : workloads.stream()
-                                        .map(OptionNames::of)
+                                        .map(EnumNames::of)
                                         .collect(Collectors.joining(",")),
                         faults.isEmpty()
                                 ? "none"
@@ -69,8 +69,8 @@ record RunSpec(
                                         .collect(Collectors.joining(",")),
                         seed,
                         BigDecimal.valueOf(minutes).stripTrailingZeros().toPlainString(),
-                        OptionNames.of(layout),
-                        OptionNames.of(backend),
-                        bug.map(planted -> " --plant " + OptionNames.of(planted)).orElse(""));
+                        EnumNames.of(layout),
+                        EnumNames.of(backend),
+                        bug.map(planted -> " --plant " + EnumNames.of(planted)).orElse(""));
     }
 }

@@ -1,6 +1,6 @@
 package io.holdfast.harness.fault;
 
-import io.holdfast.harness.history.OptionNames;
+import io.holdfast.harness.history.EnumNames;
 import java.util.List;
 import java.util.Optional;
 
@@ -13,7 +13,7 @@ public record FaultChoice(Fault fault, Optional<String> target) {
     /** @throws IllegalArgumentException listing the valid names */
     public static FaultChoice parse(String text) {
         String[] parts = text.split(":", 2);
-        Fault fault = OptionNames.parse(Fault.class, parts[0]);
+        Fault fault = EnumNames.parse(Fault.class, parts[0]);
         if (parts.length == 2 && !fault.targets().contains(parts[1])) {
             throw new IllegalArgumentException(
                     "'%s' is no target of %s; choose from %s"
@@ -35,6 +35,6 @@ public record FaultChoice(Fault fault, Optional<String> target) {
 
     @Override
     public String toString() {
-        return OptionNames.of(fault) + target.map(name -> ":" + name).orElse("");
+        return EnumNames.of(fault) + target.map(name -> ":" + name).orElse("");
     }
 }

@@ -5,10 +5,10 @@ import io.holdfast.harness.cluster.Layout;
 import io.holdfast.harness.cluster.RunContext;
 import io.holdfast.harness.fault.FaultSchedule.PlannedFault;
 import io.holdfast.harness.fault.FaultSchedule.Round;
+import io.holdfast.harness.history.EnumNames;
 import io.holdfast.harness.history.History;
 import io.holdfast.harness.history.OperationFailed;
 import io.holdfast.harness.history.OperationType;
-import io.holdfast.harness.history.OptionNames;
 import io.holdfast.harness.history.Outcome;
 import io.holdfast.node.api.StatusView;
 import java.io.IOException;
@@ -65,7 +65,7 @@ public final class Nemesis {
             return;
         }
         PlannedFault planned = faults.getFirst();
-        String name = OptionNames.of(planned.fault());
+        String name = EnumNames.of(planned.fault());
         History.Pending pending =
                 context.history()
                         .invoke(

@@ -7,9 +7,9 @@ import io.holdfast.harness.cluster.Await;
 import io.holdfast.harness.cluster.PoolProbe;
 import io.holdfast.harness.cluster.RunContext;
 import io.holdfast.harness.cluster.SiteOperator;
+import io.holdfast.harness.history.EnumNames;
 import io.holdfast.harness.history.OperationFailed;
 import io.holdfast.harness.history.OperationType;
-import io.holdfast.harness.history.OptionNames;
 import io.holdfast.node.api.VerificationView;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
@@ -225,7 +225,7 @@ final class PoolTaskFaults {
                         CLIENT_NAME,
                         OperationType.POOL_TASK,
                         victim,
-                        Map.of("fault", OptionNames.of(fault), "task", kind, "hit", hit))
+                        Map.of("fault", EnumNames.of(fault), "task", kind, "hit", hit))
                 .perform(
                         COMPLETION_TIMEOUT,
                         () -> {

@@ -82,7 +82,7 @@ public final class History implements AutoCloseable {
                             fields);
             synchronized (History.this) {
                 completed.add(op);
-                writeEvent(OptionNames.of(outcome), op.end(), op, result);
+                writeEvent(EnumNames.of(outcome), op.end(), op, result);
             }
             return op;
         }
@@ -134,7 +134,7 @@ public final class History implements AutoCloseable {
         line.put("event", event);
         line.put("id", op.id());
         line.put("client", op.client());
-        line.put("type", OptionNames.of(op.type()));
+        line.put("type", EnumNames.of(op.type()));
         line.put("node", op.node());
         line.putAll(new TreeMap<>(fields));
         try {

@@ -72,7 +72,6 @@ public record Operation(
     @Override
     public String toString() {
         return "%s #%d (%s%.1f s)"
-                .formatted(
-                        OptionNames.of(type), id, node.isEmpty() ? "" : node + ", ", start / 1e6);
+                .formatted(EnumNames.of(type), id, node.isEmpty() ? "" : node + ", ", start / 1e6);
     }
 }

@@ -5,9 +5,9 @@ import static io.holdfast.harness.report.Svg.escape;
 import io.holdfast.harness.checker.CheckResult;
 import io.holdfast.harness.checker.RecoveryTimes;
 import io.holdfast.harness.checker.Verdict;
+import io.holdfast.harness.history.EnumNames;
 import io.holdfast.harness.history.Operation;
 import io.holdfast.harness.history.OperationType;
-import io.holdfast.harness.history.OptionNames;
 import java.util.List;
 import java.util.Locale;
 import java.util.OptionalDouble;
@@ -50,7 +50,7 @@ public final class ReportPage {
                         : RecoveryTimes.of(history);
         return "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width\">"
                 + "<title>Chaos run: "
-                + OptionNames.of(Verdict.of(checks))
+                + EnumNames.of(Verdict.of(checks))
                 + "</title><style>"
                 + STYLE
                 + "</style>"
@@ -90,7 +90,7 @@ public final class ReportPage {
     }
 
     private static String verdict(Verdict verdict) {
-        return "<b class=\"%1$s\">%1$s</b>".formatted(OptionNames.of(verdict));
+        return "<b class=\"%1$s\">%1$s</b>".formatted(EnumNames.of(verdict));
     }
 
     private static String checkRow(CheckResult check) {

@@ -1,8 +1,8 @@
 package io.holdfast.harness.report;
 
+import io.holdfast.harness.history.EnumNames;
 import io.holdfast.harness.history.Operation;
 import io.holdfast.harness.history.OperationType;
-import io.holdfast.harness.history.OptionNames;
 import io.holdfast.harness.history.Outcome;
 import java.util.HashSet;
 import java.util.List;
@@ -56,7 +56,7 @@ final class Timeline {
                         && SHOWN_TYPES.contains(op.type())
                         && drawn.add(Math.round(toX(op.start())) + " " + op.outcome())) {
                     svg.rect(
-                            OptionNames.of(op.outcome()),
+                            EnumNames.of(op.outcome()),
                             toX(op.start()),
                             top + 51 + 7.0 * OUTCOME_ROWS.indexOf(op.outcome()),
                             1.2,
@@ -187,7 +187,7 @@ final class Timeline {
                                     && op.type() != OperationType.WRITE
                                     && op.type() != OperationType.EXPIRE
                             ? "job"
-                            : OptionNames.of(op.outcome());
+                            : EnumNames.of(op.outcome());
             if (SHOWN_TYPES.contains(op.type())
                     && drawn.add(
                             Math.round(toX(op.start()) / 2) + " " + Math.round(y / 2) + style)) {

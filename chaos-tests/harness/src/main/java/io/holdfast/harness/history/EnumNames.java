@@ -5,8 +5,8 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /** The names of enum constants on the command line and in results: {@code FULL_DISK} is {@code full-disk}. */
-public final class OptionNames {
-    private OptionNames() {}
+public final class EnumNames {
+    private EnumNames() {}
 
     public static String of(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
@@ -24,7 +24,7 @@ public final class OptionNames {
                                         + name
                                         + "' is unknown; choose from "
                                         + Arrays.stream(all)
-                                                .map(OptionNames::of)
+                                                .map(EnumNames::of)
                                                 .collect(Collectors.joining(", "))));
     }
 }
