@@ -44,6 +44,7 @@ final class MarkMerge {
                             merged = with(merged, entry, entry.piece(), entry.timeMicros());
                         }
                     }
+                    merged = withBadKept(merged, ours, plan.state());
                     var entries =
                             merged.entries().stream().map(entry -> unlessDisputed(entry, ours));
                     merged = new BackupMarks(ours.client(), entries.toList(), ours.version());
@@ -80,6 +81,25 @@ final class MarkMerge {
                         && merged.directMark(row.piece()).isEmpty()) {
                     merged = with(merged, inherited.get(), row.piece(), time);
                 }
+            }
+        }
+        return merged;
+    }
+
+    /** A good mark of the returned site would end a bad one set here. This site's next backup gets a bad mark of its own. */
+    private static BackupMarks withBadKept(
+            BackupMarks marks, BackupMarks ours, ClusterState state) {
+        BackupMarks merged = marks;
+        List<CatalogRecord> rows =
+                state.jobsOf(ours.client()).stream()
+                        .filter(job -> job.isLiveBackup() && !job.isExpired())
+                        .flatMap(job -> job.row().stream())
+                        .sorted(Comparator.comparingLong(CatalogRecord::backupTimeMicros))
+                        .toList();
+        for (CatalogRecord row : rows) {
+            long time = row.backupTimeMicros();
+            if (ours.isBadAt(time) && !merged.isBadAt(time)) {
+                merged = merged.withJudgement(row.piece(), time, false);
             }
         }
         return merged;

@@ -152,16 +152,7 @@ class ProtectionMergeTest {
         mark(local, jobs, theirs);
         mark(sites.active(), jobs, ours);
 
-        BackupMarks merged = BackupMarks.of(sites.merge(), CRIT);
-
-        assertThat(
-                        jobs.stream()
-                                .map(job ->
-                                        merged.markOf(job.row().orElseThrow())
-                                                .map(mark -> mark.name().substring(0, 1))
-                                                .orElse("-"))
-                                .collect(Collectors.joining()))
-                .isEqualTo(expected);
+        assertThat(letters(BackupMarks.of(sites.merge(), CRIT), jobs)).isEqualTo(expected);
     }
 
     @Test
@@ -177,6 +168,31 @@ class ProtectionMergeTest {
         assertThat(BackupMarks.of(sites.merge(), CRIT).entries())
                 .extracting(entry -> entry.mark().name())
                 .containsExactly("SUSPECT", "BAD", "SUSPECT", "SUSPECT");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-G-", "-GS", "-GG"})
+    void aDisputedGoodMarkLeavesTheActiveSitesLaterBackupsBad(String theirs) {
+        List<JobRecord> jobs = new ArrayList<>(List.of(local.markProtected(backUp(CRIT, 1))));
+        SplitSites sites = SplitSites.after(local);
+        TestCluster active = sites.active();
+        jobs.add(backUp(CRIT, 2));
+        jobs.add(backUp(CRIT, 3));
+        jobs.add(active.complete(active.backup(CRIT, 4)));
+        mark(local, jobs, theirs);
+        mark(active, jobs, "B");
+        BackupMarks merged = BackupMarks.of(sites.merge(), CRIT);
+
+        assertThat(letters(merged, jobs)).isEqualTo("BSSB");
+        mark(active, jobs, "-GG");
+        assertThat(letters(BackupMarks.of(active.state(), CRIT), jobs)).isEqualTo("BGGB");
+    }
+
+    private static String letters(BackupMarks marks, List<JobRecord> jobs) {
+        return jobs.stream()
+                .map(job -> marks.markOf(job.row().orElseThrow()))
+                .map(mark -> mark.map(found -> found.name().substring(0, 1)).orElse("-"))
+                .collect(Collectors.joining());
     }
 
     private static void mark(TestCluster site, List<JobRecord> jobs, String letters) {
