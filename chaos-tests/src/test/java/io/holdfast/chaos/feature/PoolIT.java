@@ -9,6 +9,7 @@ import io.holdfast.node.api.StatusView;
 import io.holdfast.standard.Endpoint;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.List;
@@ -95,6 +96,24 @@ class PoolIT {
     private static void restores(SmallCluster c, String name, Backup... backups) throws Exception {
         for (Backup backup : backups) {
             c.restoresTo(backup.piece(), backup.tree(), name + "-" + backup.piece());
+        }
+    }
+
+    @Test
+    void aFileCannotNameAMemberThatDoesNotExist() throws Exception {
+        try (SmallCluster c = SmallCluster.oneSite()) {
+            String settings = c.says(0, "export");
+            Path file = c.folder.resolve("pool.yaml");
+            Files.writeString(
+                    file,
+                    settings.replace(
+                            "  backup-media:\n", "  backup-media:\n    storages: l1,l9\n"));
+
+            var said = c.holdfast.execute("apply", "-f", file.toString(), "--yes");
+
+            assertThat(said.exit()).as(said.out()).isEqualTo(3);
+            assertThat(said.err()).contains("there is no node l9");
+            assertThat(c.says(0, "export")).isEqualTo(settings);
         }
     }
 

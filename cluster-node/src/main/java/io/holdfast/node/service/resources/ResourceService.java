@@ -129,9 +129,7 @@ public record ResourceService(
         requireUniqueCatalogAddress(stateStore.state(), resource);
         requireValidClientSyntax(stateStore.state(), resource);
         requireKeyRules(stateStore.state(), resource);
-        if (resource.type() == Resource.Type.DEVICE) {
-            PoolQueries.requireValid(stateStore.queries(), DeviceResource.of(resource));
-        }
+        requireValidPool(stateStore.state(), resource);
         if (resource.type() == Resource.Type.CLIENT) {
             ClusterState now = stateStore.state();
             new AgentAddressCheck(now)
@@ -146,6 +144,12 @@ public record ResourceService(
         return PendingDomainMoves.releaseWritten(
                         stateStore, List.of(write(resource, view.version())))
                 .getFirst();
+    }
+
+    private static void requireValidPool(ClusterState state, Resource resource) {
+        if (resource.type() == Resource.Type.DEVICE) {
+            PoolQueries.requireValid(StateQueries.of(state), DeviceResource.of(resource));
+        }
     }
 
     /** Two catalogs in one local database would share a position in DR's outbox, and each would skip the other's rows. */
@@ -455,8 +459,7 @@ public record ResourceService(
                 requireKeyRules(trial.state(), next);
                 trial.apply(what, new StateCommand.PutResource(next, view.version()), refused);
             } catch (ApiException e) {
-                refused.add(
-                        new ForecastView.Refusal(what, String.valueOf(e.getMessage()), e.next()));
+                refused.add(refusal(what, e));
             }
         }
         Map<UUID, String> names = new HashMap<>();
@@ -474,22 +477,30 @@ public record ResourceService(
                         new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION),
                         refused);
             } catch (ApiException e) {
-                refused.add(
-                        new ForecastView.Refusal(what, String.valueOf(e.getMessage()), e.next()));
+                refused.add(refusal(what, e));
             }
         }
         AgentAddressCheck agents = new AgentAddressCheck(trial.state());
         for (ResourceView view : changes.put()) {
+            String what = view.type() + " " + view.name();
+            try {
+                findResource(trial.state(), view.id())
+                        .ifPresent(next -> requireValidPool(trial.state(), next));
+            } catch (ApiException e) {
+                refused.add(refusal(what, e));
+            }
             findResource(trial.state(), view.id())
                     .flatMap(next -> agents.findConflict(findResource(now, view.id()), next))
                     .ifPresent(taken ->
                             refused.add(
                                     new ForecastView.Refusal(
-                                            view.type() + " " + view.name(),
-                                            taken,
-                                            AgentAddressCheck.CONFLICT_HINT)));
+                                            what, taken, AgentAddressCheck.CONFLICT_HINT)));
         }
         AddressChainCheck.refusal(now, trial.state()).ifPresent(refused::add);
         return new DryRunResult(trial.state(), refused);
+    }
+
+    private static ForecastView.Refusal refusal(String what, ApiException e) {
+        return new ForecastView.Refusal(what, String.valueOf(e.getMessage()), e.next());
     }
 }
