@@ -283,10 +283,11 @@ final class RehearsalRun {
                 .withDeadlineAfter(limit.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Resolves every identifier as it would be dialled in the new epoch. */
+    /** Resolves the identifiers of each client that is still backed up, as they would be dialled in the new epoch. */
     private void checkAddressMapping(StateQueries queries) {
         List<Client> sorted =
                 queries.clients().stream()
+                        .filter(client -> !client.view().retired())
                         .sorted(
                                 Comparator.comparing((Client c) -> !c.view().critical())
                                         .thenComparing(c -> c.name()))

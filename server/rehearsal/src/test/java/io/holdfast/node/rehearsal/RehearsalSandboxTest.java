@@ -394,6 +394,16 @@ class RehearsalSandboxTest {
                 .allSatisfy(i -> assertThat(i.physical()).startsWith("127.50.4."));
     }
 
+    @Test
+    void aRetiredClientIsNeitherCountedNorExpectedToContinue() throws Exception {
+        seed(TestCluster.create().set(TestCluster.CRIT, Map.of("retired", "true")));
+        RehearsalView view = played();
+        assertThat(view.clients())
+                .extracting(RehearsalView.Client::name)
+                .containsExactly("noncrit");
+        assertThat(view.gaps()).noneMatch(gap -> gap.contains("client crit"));
+    }
+
     /** A Replication row is missing: the refusal names the address, and the client is critical. */
     @Test
     void whatHasNoMappingIsAProblem() throws Exception {
