@@ -33,6 +33,14 @@ class RehearsalTextTest {
     }
 
     @Test
+    void aLongReasonKeepsItsAdvice() throws Exception {
+        String reason = "no DR address" + ", and more".repeat(20) + ". See: holdfast client list";
+        String report = ApiJson.print(FakeNodeApi.rehearsal()).replace("no DR address", reason);
+        assertThat(RehearsalText.of(ApiJson.read(report, new TypeReference<RehearsalView>() {})))
+                .contains(reason);
+    }
+
+    @Test
     void theReportIsKeptWholeInItsResource() throws Exception {
         RehearsalView view = FakeNodeApi.rehearsal();
         RehearsalResource stored =

@@ -77,14 +77,14 @@ public final class RehearsalText {
                             ? "agent "
                                     + orDash(c.agent())
                                     + (c.agentAnswers() ? " answers" : " does not answer")
-                            : abbreviate(c.reason()));
+                            : oneLine(c.reason()));
             for (var i : c.identifiers()) {
                 appendLine(
                         page,
                         "      %s -> %s",
                         i.logical(),
                         i.physical() == null
-                                ? "REFUSED: " + abbreviate(orDash(i.refusal()))
+                                ? "REFUSED: " + oneLine(orDash(i.refusal()))
                                 : i.physical());
             }
         }
@@ -120,7 +120,7 @@ public final class RehearsalText {
                                     "          %s: %s",
                                     abbreviate(d.source()),
                                     describeResult(d)));
-            s.problems().forEach(p -> appendLine(page, "          ! %s", abbreviate(p)));
+            s.problems().forEach(p -> appendLine(page, "          ! %s", oneLine(p)));
         }
         appendOmittedCount(page, samples.size());
     }
@@ -141,9 +141,7 @@ public final class RehearsalText {
             return;
         }
         appendLine(page, "%s", title);
-        items.stream()
-                .limit(MAX_LIST_ITEMS)
-                .forEach(i -> appendLine(page, "  - %s", i.replace('\n', ' ')));
+        items.stream().limit(MAX_LIST_ITEMS).forEach(i -> appendLine(page, "  - %s", oneLine(i)));
         appendOmittedCount(page, items.size());
     }
 
@@ -153,8 +151,13 @@ public final class RehearsalText {
         }
     }
 
+    private static String oneLine(String text) {
+        return text.replace('\n', ' ');
+    }
+
+    /** Not for reasons and problems, which end with what to do. */
     private static String abbreviate(String text) {
-        String one = text.replace('\n', ' ');
+        String one = oneLine(text);
         return one.length() <= 160 ? one : one.substring(0, 159) + "…";
     }
 
