@@ -33,6 +33,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The passphrase changes, and the backups from before stay restorable in every way. */
 class KeysIT {
+    private static final String UNFINISHED = "A key rotation is unfinished";
+
     private SmallCluster cluster;
     private Path home;
     private TreeDigest tree;
@@ -94,6 +96,7 @@ class KeysIT {
             try {
                 assertThat(run(1, cluster.passphrase, rotateTo.apply(second)))
                         .contains("The leaked keys work until");
+                assertThat(run(0, second, "key", "check")).contains(UNFINISHED);
                 assertThat(run(1, second, rotateTo.apply(second))).contains("It is continued");
             } finally {
                 cluster.sh("chattr -i cluster/operator/identity");
@@ -102,7 +105,7 @@ class KeysIT {
             run(0, second, rotateTo.apply(third));
 
             run(1, second, "key", "check");
-            run(0, third, "key", "check");
+            assertThat(run(0, third, "key", "check")).doesNotContain(UNFINISHED);
             cluster.restoresTo(cluster.backup(), TreeDigest.of(cluster.source), "new");
             cluster.restoresTo(old, TreeDigest.of(cluster.source), "old");
         }
@@ -203,7 +206,7 @@ class KeysIT {
         Path obstacle = Files.createDirectories(home.resolve("operator/identity/cert.pem.tmp/x"));
         run(1, current, command);
         SmallCluster.deleteTree(obstacle.getParent());
-        run(0, next, "key", "check");
+        assertThat(run(0, next, "key", "check")).contains(UNFINISHED);
 
         Files.copy(next, cluster.passphrase, StandardCopyOption.REPLACE_EXISTING);
         Map<String, String> examples =

@@ -45,7 +45,7 @@ final class IssuerRotation {
     /** Creates the next member CA, which expires with the root CA. */
     static CertificateAuthority successor(CertificateAuthority root, CertificateAuthority current) {
         return root.createMemberIssuer(
-                caName(generationOf(current) + 1),
+                caName(generationOf(current.chain().getFirst()) + 1),
                 Duration.between(now(), root.root().getNotAfter().toInstant()));
     }
 
@@ -53,9 +53,9 @@ final class IssuerRotation {
         return generation == 1 ? FIRST_CA_NAME : FIRST_CA_NAME + "-" + generation;
     }
 
-    private static int generationOf(CertificateAuthority memberCa) {
+    private static int generationOf(X509Certificate memberCa) {
         try {
-            String id = IssuerIdentity.from(memberCa.chain().getFirst()).id();
+            String id = IssuerIdentity.from(memberCa).id();
             return id.equals(FIRST_CA_NAME)
                     ? 1
                     : Integer.parseInt(id.substring(FIRST_CA_NAME.length() + 1));
@@ -68,7 +68,7 @@ final class IssuerRotation {
         return InstantSource.system().instant();
     }
 
-    private List<String> unrevokedPredecessors(CertificateAuthority memberCa) {
+    private List<String> unrevokedPredecessors(X509Certificate memberCa) {
         RevocationLookup revoked = RevokeSupport.fetchRevocations(cluster);
         return IntStream.range(1, generationOf(memberCa))
                 .mapToObj(generation -> "issuer/" + caName(generation))
@@ -77,7 +77,7 @@ final class IssuerRotation {
     }
 
     /** Whether a predecessor of this CA is not revoked yet. */
-    boolean isUnfinished(CertificateAuthority memberCa) {
+    boolean isUnfinished(X509Certificate memberCa) {
         return !unrevokedPredecessors(memberCa).isEmpty();
     }
 
@@ -147,7 +147,7 @@ final class IssuerRotation {
      */
     List<String> finish(CertificateAuthority memberCa, String reason)
             throws CertificateException, IOException {
-        List<String> former = unrevokedPredecessors(memberCa);
+        List<String> former = unrevokedPredecessors(memberCa.chain().getFirst());
         recertifyNodes(memberCa, former);
         AccountSupport accounts = new AccountSupport(cluster);
         List<String> left =

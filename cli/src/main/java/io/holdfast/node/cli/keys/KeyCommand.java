@@ -1,5 +1,7 @@
 package io.holdfast.node.cli.keys;
 
+import io.holdfast.chunk.Keyring;
+import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.support.ApiCommand;
@@ -13,14 +15,18 @@ import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DomainEnrolmentKey;
 import io.holdfast.node.init.DomainKeyOpener;
+import io.holdfast.node.init.KeyringSlots;
 import io.holdfast.node.init.RetiredDomainKeys;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Resource;
+import io.holdfast.transport.pki.Pem;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -192,7 +198,8 @@ public final class KeyCommand {
     /** Verifies the passphrase. */
     @Command(
             name = "check",
-            description = "Check that the passphrase opens every key.",
+            description =
+                    "Check that the passphrase opens every key. Warns of an unfinished rotation.",
             footer = {"", "Example: holdfast key check --passphrase-file passphrase.txt"})
     static final class Check extends WithPassphrase {
         @Override
@@ -200,11 +207,38 @@ public final class KeyCommand {
                 ClusterClient cluster,
                 CommandOutput output,
                 List<String> keys,
-                DomainKeyOpener opener) {
+                DomainKeyOpener opener)
+                throws IOException {
             if (keys.isEmpty()) {
                 throw CliException.failed("There are no keys to check.", "See: holdfast status.");
             }
             output.result(keys, "The passphrase opens every key: " + String.join(", ", keys));
+            if (isRotationUnfinished(cluster, opener)) {
+                output.note(
+                        "! A key rotation is unfinished, so the former keys may still work. Finish it with this passphrase: holdfast key rotate");
+            }
+        }
+
+        private static boolean isRotationUnfinished(ClusterClient cluster, DomainKeyOpener opener)
+                throws IOException {
+            Optional<Keyring.Unlocked> rotated;
+            try {
+                rotated =
+                        opener.unlockKeyring().filter(ring -> ring.keyring().secrets().size() > 1);
+            } catch (WrongPassphrase e) {
+                throw new IllegalStateException("The passphrase has opened every key", e);
+            }
+            if (rotated.isEmpty()) {
+                return false;
+            }
+            List<ResourceView> keys = cluster.resources(Resource.Type.DOMAIN_KEY);
+            // The member CA that has signed the keyring is the newest.
+            DomainKeyResource holder =
+                    KeyringSlots.keyringHolder(DomainKeySupport.toDomainKeys(keys)).orElseThrow();
+            X509Certificate memberCa = Pem.certificates(KeyringSlots.signerPem(holder)).getFirst();
+            return new RotationProgress(keys, rotated.get())
+                            .isUnfinished(cluster.resources(Resource.Type.CLIENT))
+                    || new IssuerRotation(cluster).isUnfinished(memberCa);
         }
     }
 

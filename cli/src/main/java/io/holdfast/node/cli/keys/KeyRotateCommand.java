@@ -125,8 +125,7 @@ final class KeyRotateCommand extends ApiCommand {
             throws IOException, CertificateException {
         IssuerRotation issuers = new IssuerRotation(cluster);
         DomainRotation domains = new DomainRotation(cluster, editor);
-        boolean unfinished =
-                domains.isUnfinished() || (!keepCa && issuers.isUnfinished(editor.memberCa()));
+        boolean unfinished = domains.isUnfinished() || mustReplaceCa(issuers, editor);
         // A passphrase that is not set yet begins a new rotation, which also finishes the old one.
         boolean continues =
                 unfinished && fromFile.map(fresh -> editor.nameOf(fresh).isPresent()).orElse(true);
@@ -137,7 +136,7 @@ final class KeyRotateCommand extends ApiCommand {
         } else {
             saved = Optional.of(startRotation(cluster, output, editor, passphrase, fromFile));
         }
-        boolean newCa = !keepCa && issuers.isUnfinished(editor.memberCa());
+        boolean newCa = mustReplaceCa(issuers, editor);
         // Must come first: agents will refuse a move that is signed under the former CA.
         issuers.recertifySelf(editor.memberCa());
         Set<UUID> oldWalJobs = domains.isUnfinished() ? openWalJobs(cluster) : Set.of();
@@ -157,6 +156,10 @@ final class KeyRotateCommand extends ApiCommand {
                         last -> output.printSaved(last.with(result), formatResult(result)),
                         () -> output.result(result, formatResult(result)));
         return behind.isEmpty() && inUse ? ExitCode.DONE : ExitCode.INCOMPLETE;
+    }
+
+    private boolean mustReplaceCa(IssuerRotation issuers, KeyringEditor editor) {
+        return !keepCa && issuers.isUnfinished(editor.memberCa().chain().getFirst());
     }
 
     private static Set<UUID> openWalJobs(ClusterClient cluster) {

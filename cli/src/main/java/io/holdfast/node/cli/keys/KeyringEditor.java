@@ -149,32 +149,19 @@ final class KeyringEditor {
         return saved;
     }
 
-    /** Returns the active keys that are still encrypted under a master secret from before a rotation. */
-    private List<ResourceView> keysToReplace() throws IOException {
-        List<ResourceView> found = new ArrayList<>();
-        for (ResourceView view : keys) {
-            if (keyring.keyring().secrets().size() > 1
-                    && !RetiredDomainKeys.isRetired(view.toResource())
-                    && !KeyringSlots.isUnderCurrentSecret(toDomainKey(view), keyring)) {
-                found.add(view);
-            }
-        }
-        return found;
-    }
-
-    boolean hasKeysToReplace() throws IOException {
-        return !keysToReplace().isEmpty();
+    RotationProgress progress() {
+        return new RotationProgress(keys, keyring);
     }
 
     /**
-     * Gives each of {@link #keysToReplace} a new dedup domain, after saving the old domain in a retired copy.
+     * Gives each of {@link RotationProgress#keysToReplace} a new dedup domain, after saving the old domain in a retired copy.
      *
      * @return the last write, if any
      */
     Optional<Saved<?>> replaceKeys() throws IOException {
         Optional<Saved<?>> saved = Optional.empty();
         Set<String> names = keys.stream().map(ResourceView::name).collect(Collectors.toSet());
-        for (List<ResourceView> batch : Lists.partition(keysToReplace(), BATCH_SIZE)) {
+        for (List<ResourceView> batch : Lists.partition(progress().keysToReplace(), BATCH_SIZE)) {
             List<ResourceView> writes = new ArrayList<>();
             for (ResourceView view : batch) {
                 String retired = RetiredDomainKeys.retiredName(toDomainKey(view));

@@ -98,7 +98,7 @@ public final class KeyringSlots {
     }
 
     /** The certificate that a key names as its signer, in PEM; not verified. */
-    static String signerPem(DomainKeyResource key) {
+    public static String signerPem(DomainKeyResource key) {
         return new String(key.slots().getOrDefault(SIGNER_SLOT, new byte[0]), UTF_8);
     }
 
