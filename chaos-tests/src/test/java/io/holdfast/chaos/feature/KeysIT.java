@@ -112,6 +112,47 @@ class KeysIT {
     }
 
     @Test
+    void aRotationNamesTheVendorsAndMethodsThatItVoids() throws Exception {
+        try (SmallCluster started = SmallCluster.oneSite()) {
+            cluster = started;
+            run(
+                    0,
+                    cluster.passphrase,
+                    "operator",
+                    "add",
+                    "bob",
+                    "--folder",
+                    cluster.folder.resolve("bob"));
+            ClusterShell.run(
+                    cluster,
+                    0,
+                    """
+                    for vendor in acme mine gone; do holdfast method keygen $vendor; done
+                    holdfast method sign "$KIT/../../media-agent/examples/tar" --key acme.key --out tar.zip
+                    holdfast method trust mine.pem
+                    export HOLDFAST_CONTEXT=bob/context.json
+                    holdfast method trust acme.pem; holdfast method add tar.zip
+                    holdfast method trust gone.pem; holdfast method distrust gone --yes
+                    """);
+
+            assertThat(
+                            run(
+                                    0,
+                                    cluster.passphrase,
+                                    "key",
+                                    "rotate",
+                                    "--yes",
+                                    "--new-passphrase-file",
+                                    passphrase("second")))
+                    .contains("Void, since their signers are revoked: vendor acme, method tar.");
+
+            cluster.says(0, "method", "trust", cluster.folder + "/acme.pem");
+            cluster.says(0, "method", "add", cluster.folder + "/tar.zip");
+            assertThat(cluster.says(0, "method", "list")).doesNotContain("again");
+        }
+    }
+
+    @Test
     void oldBackupsOpenWithTheNewPassphraseAlone() throws Exception {
         try (SmallCluster started = new SmallCluster()) {
             cluster = started;

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** The two nodes of a run on the test kit, and what the runbooks do to them. */
@@ -96,22 +97,23 @@ final class LiveCluster implements AutoCloseable {
         return Files.writeString(folder.resolve(name), "correct horse battery " + name + "\n");
     }
 
-    /** Returns false if the command was refused, as it may be while a site is away. */
-    boolean changeKeys(Object... words) throws IOException {
+    /** Returns the output; empty if the command was refused, as it may be while a site is away. */
+    Optional<String> changeKeys(Object... words) throws IOException {
         Commands.Result result = commands.attempt(List.of(words), passphrase());
-        if (result.exit() == Commands.REFUSED && !bothRun()) {
-            return false;
-        }
-        result.orFail();
-        return true;
+        return result.exit() == Commands.REFUSED && !bothRun()
+                ? Optional.empty()
+                : Optional.of(result.orFail().out());
     }
 
-    void changePassphrase(Object... words) throws IOException {
+    /** Returns the output. */
+    String changePassphrase(Object... words) throws IOException {
         Path next = writePassphrase("passphrase" + passphrases.size());
-        if (changeKeys(List.of(words), "--new-passphrase-file", next)) {
+        Optional<String> output = changeKeys(List.of(words), "--new-passphrase-file", next);
+        if (output.isPresent()) {
             passphrases.add(next);
             passphrase = next;
         }
+        return output.orElse("");
     }
 
     /** Keeps the CA while a site is away. */
@@ -120,15 +122,23 @@ final class LiveCluster implements AutoCloseable {
             changePassphrase("key", "rotate", "--yes", "--keep-ca");
             return;
         }
-        changePassphrase(
-                "key",
-                "rotate",
-                "--yes",
-                "--root",
-                folder.resolve("root"),
-                "--root-passphrase-file",
-                rootPassphrase);
+        String output =
+                changePassphrase(
+                        "key",
+                        "rotate",
+                        "--yes",
+                        "--root",
+                        folder.resolve("root"),
+                        "--root-passphrase-file",
+                        rootPassphrase);
         rootPassphrase = passphrase;
+        // After a recovery, the operator who trusted the vendor is another one.
+        if (output.contains("vendor inhouse")) {
+            commands.must("method", "trust", folder.resolve("inhouse.pem"));
+        }
+        if (output.contains("method rclone")) {
+            commands.must("method", "add", methodPackage());
+        }
     }
 
     /** A failover loses an unprotected change of the passphrase, and a return may bring it back. */

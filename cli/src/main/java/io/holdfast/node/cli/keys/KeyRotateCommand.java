@@ -6,6 +6,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.enrolment.UnprotectedKeyOption;
+import io.holdfast.node.cli.methods.MethodStatementClient;
 import io.holdfast.node.cli.support.ApiCommand;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
@@ -92,12 +93,14 @@ final class KeyRotateCommand extends ApiCommand {
     /**
      * @param continued whether this run has finished an earlier rotation, and set no passphrase
      * @param revoked the operators, tokens and portals that must be added again
+     * @param voided the vendors that must be trusted again, and the methods that must be added again
      */
     private record Rotated(
             boolean continued,
             int clients,
             boolean newCa,
             List<String> revoked,
+            List<String> voided,
             List<String> behind) {}
 
     @Override
@@ -144,11 +147,13 @@ final class KeyRotateCommand extends ApiCommand {
         boolean inUse = !KeyReleaseCommand.warnOfPending(cluster) && awaitEnd(cluster, oldWalJobs);
         List<String> behind = editor.awaitNodes();
         List<String> revoked = List.of();
+        List<String> voided = List.of();
         if (newCa) {
             IssuerRotation.requireNoMissingNodes(behind);
             revoked = issuers.finish(editor.memberCa(), confirmation.reason());
+            voided = new MethodStatementClient(cluster).voidSubjects();
         }
-        Rotated result = new Rotated(continues, moved.clients(), newCa, revoked, behind);
+        Rotated result = new Rotated(continues, moved.clients(), newCa, revoked, voided, behind);
         Optional<Saved<?>> first = saved;
         moved.saved()
                 .or(() -> first)
@@ -278,12 +283,18 @@ final class KeyRotateCommand extends ApiCommand {
                         ? ""
                         : "Revoked, to be added again: %s\n"
                                 .formatted(String.join(", ", result.revoked()));
-        return "The keys are rotated. The next backup of %s is sent in full, with new keys.\n%s%s%s%sReplace your copies of mbr.json with a node's.\n"
+        String voidedNote =
+                result.voided().isEmpty()
+                        ? ""
+                        : "Void, since their signers are revoked: %s. Agents accept no such package until you trust the vendor, or add the method, again. See: holdfast method list\n"
+                                .formatted(String.join(", ", result.voided()));
+        return "The keys are rotated. The next backup of %s is sent in full, with new keys.\n%s%s%s%s%sReplace your copies of mbr.json with a node's.\n"
                 .formatted(
                         Counts.of(result.clients(), "client"),
                         continuedNote,
                         caNote,
                         revokedNote,
+                        voidedNote,
                         PassphraseCommand.outdatedNodesWarning(result.behind()));
     }
 }

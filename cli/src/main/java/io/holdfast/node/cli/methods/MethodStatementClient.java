@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Reads and signs the method repository's statements for commands. Trusts a node's data only where it is signed. */
 public final class MethodStatementClient {
@@ -171,6 +172,21 @@ public final class MethodStatementClient {
                 var _ = write(entry.statement());
             }
         }
+    }
+
+    /** Names the trusted vendors, and then the offered methods, whose signature agents reject. */
+    public List<String> voidSubjects() {
+        return Stream.of(Resource.Type.VENDOR, Resource.Type.METHOD)
+                .flatMap(type -> entries(type).stream())
+                .filter(entry -> entry.signer().isEmpty())
+                .map(Entry::statement)
+                .filter(statement ->
+                        switch (statement) {
+                            case VendorTrustStatement trust -> !trust.keys().isEmpty();
+                            case MethodRollout rollout -> !rollout.versions().isEmpty();
+                        })
+                .map(AdminStatement::subject)
+                .toList();
     }
 
     /** Returns the nodes that store packages, best first and unreachable last. */
