@@ -76,6 +76,7 @@ final class ClientModel {
         backups.forEach(backup -> backup.nameless = true);
         added = model.newFact();
         running = true;
+        newKeys = false;
         machines.put(Site.DR, Data.INITIAL);
         machines.put(Site.LOCAL, Data.INITIAL.with(Set.of(model.nextNumber())));
     }

@@ -224,7 +224,7 @@ final class LiveCluster implements AutoCloseable {
         findPassphrase();
     }
 
-    /** Applies each change of the returned site that the cluster does not refuse. */
+    /** Applies each change of the returned site that the cluster does not refuse, and finishes a rotation if the report asks. */
     void reconcile() throws Exception {
         if (await("reconcile", Map.of("state", "DONE")).path("needsSignature").asBoolean()) {
             apply("--additive");
@@ -237,6 +237,9 @@ final class LiveCluster implements AutoCloseable {
             commands.must("reconcile", "sign", "--yes", "--reason", "reviewed");
         }
         findPassphrase();
+        if (commands.must("reconcile").out().contains("Finish it: holdfast key rotate")) {
+            commands.must("key", "rotate", passphrase());
+        }
     }
 
     private void apply(String item) throws IOException {

@@ -346,6 +346,8 @@ final class Operations {
                         _ -> true,
                         model -> {
                             model.clients().forEach(ClientModel::changeKeys);
+                            // If only the lost site knows this client, it follows at the return.
+                            model.client(Client.SHOP).changeKeys();
                             return run -> run.cluster.rotateKeys();
                         }));
     }
