@@ -109,13 +109,25 @@ class SixNodesIT {
         assertThat(fixture.backend.exits(paused)).as("once is enough").hasSize(1);
     }
 
+    /** The followers still name the dead node as their leader when the change reaches them. */
+    @Test
+    @Order(3)
+    void aChangeRightAfterTheLeadersDeathWaitsForTheNextLeader() throws Exception {
+        String killed = leader();
+        fixture.backend.kill(List.of(killed));
+        Result added = fixture.holdfast.execute("contact", "add", "desk", "--phone", "555 0119");
+        fixture.backend.start(List.of(killed));
+        assertThat(added.exit()).as(added.err()).isZero();
+        fixture.allIsWell("local");
+    }
+
     /**
      * A quorum of DR still promises, and only one of its three logs is left. Nobody can know whether that
      * one has everything: DR must say so, not take over with less. The attempt's promise fences local,
      * which goes on when the operator says so. Then a second disk of DR is lost, and both come back.
      */
     @Test
-    @Order(3)
+    @Order(4)
     void twoMembersOfDrLoseTheirLogsAndThenLocalIsLost() throws Exception {
         UUID piece = fixture.protect(fixture.backUp());
         fixture.backend.kill(List.of("d2", "d3"));
@@ -196,7 +208,7 @@ class SixNodesIT {
     }
 
     @Test
-    @Order(4)
+    @Order(5)
     void aMemberOfDrLosesItsDiskWhileIdleAndThenLocalIsLost() throws Exception {
         UUID piece = fixture.protect(fixture.backUp());
         fixture.backend.kill(List.of("d2"));
@@ -270,7 +282,7 @@ class SixNodesIT {
     }
 
     @Test
-    @Order(5)
+    @Order(6)
     void theLostSiteReturnsAndEverythingIsThere() throws Exception {
         fixture.backend.start(fixture.localMachines());
         fixture.awaitStatus(

@@ -2,6 +2,8 @@ package io.holdfast.node.service.routing;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
+import java.net.ConnectException;
+import java.net.http.HttpConnectTimeoutException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
@@ -9,7 +11,8 @@ import java.util.function.Supplier;
 
 /**
  * Serves a write here, or forwards it to the leader. If the active site has no leader, during an election or a membership change,
- * it waits for one before doing anything. Thread-safe; blocks.
+ * it waits for one before doing anything. So it does if the leader accepts no connection: it has just died, or it was elected
+ * while starting, before its REST port opened. Thread-safe; blocks.
  */
 final class WriteForwarder {
     private static final long POLL_MILLIS = 50;
@@ -41,7 +44,7 @@ final class WriteForwarder {
     /**
      * Executes the write at most once.
      *
-     * @throws ApiException if no leader is found in time, in which case nothing was written
+     * @throws ApiException if no leader is reached in time, in which case nothing was written
      */
     <T> T write(Function<NodeApi, T> remote, Supplier<T> local) {
         long end = System.nanoTime() + leaderTimeout.toNanos();
@@ -49,19 +52,32 @@ final class WriteForwarder {
             if (leadership.isLeader()) {
                 return local.get();
             }
+            Supplier<ApiException> error = leadership::noLeaderError;
             Optional<NodeApi> leader = leadership.leader();
             if (leader.isPresent()) {
-                return remote.apply(leader.get());
+                try {
+                    return remote.apply(leader.get());
+                } catch (ApiException e) {
+                    if (!wasNeverSent(e)) {
+                        throw e;
+                    }
+                    error = () -> e;
+                }
             }
             if (!leadership.expectsLeaderSoon() || System.nanoTime() >= end) {
-                throw leadership.noLeaderError();
+                throw error.get();
             }
             try {
                 Thread.sleep(POLL_MILLIS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw leadership.noLeaderError();
+                throw error.get();
             }
         }
+    }
+
+    private static boolean wasNeverSent(ApiException e) {
+        return e.getCause() instanceof ConnectException
+                || e.getCause() instanceof HttpConnectTimeoutException;
     }
 }

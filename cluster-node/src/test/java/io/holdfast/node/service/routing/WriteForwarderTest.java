@@ -6,9 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
 import java.lang.reflect.Proxy;
+import java.net.ConnectException;
+import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class WriteForwarderTest {
     private static final NodeApi OTHER =
@@ -77,6 +82,58 @@ class WriteForwarderTest {
     void waitsForThisNodeToLead() {
         site.servesFrom = 3;
         assertThat(write(Duration.ofMinutes(1))).isEqualTo("here");
+    }
+
+    private static ApiException notConnected(Exception cause) {
+        return new ApiException(
+                ApiException.Kind.UNAVAILABLE, "cannot connect", "", null, null, cause);
+    }
+
+    /** Writes through a known leader whose first answers are these errors. */
+    private String writeAfter(Duration patience, ApiException... errors) {
+        site.leaderFrom = 1;
+        return new WriteForwarder(site, patience)
+                .write(
+                        _ -> {
+                            if (site.looks <= errors.length) {
+                                throw errors[site.looks - 1];
+                            }
+                            return "there";
+                        },
+                        () -> "here");
+    }
+
+    @Test
+    void waitsForALeaderWhosePortIsNotOpenYet() {
+        assertThat(
+                        writeAfter(
+                                Duration.ofMinutes(1),
+                                notConnected(new HttpConnectTimeoutException("timed out")),
+                                notConnected(new ConnectException())))
+                .isEqualTo("there");
+    }
+
+    @Test
+    void takesOverAWriteFromALeaderThatHasJustDied() {
+        site.servesFrom = 2;
+        assertThat(writeAfter(Duration.ofMinutes(1), notConnected(new ConnectException())))
+                .isEqualTo("here");
+    }
+
+    @Test
+    void namesTheUnreachableLeaderWhenItStopsWaiting() {
+        ApiException refused = notConnected(new ConnectException());
+        assertThatThrownBy(() -> writeAfter(Duration.ZERO, refused)).isSameAs(refused);
+        site.looks = 0;
+        site.soon = false;
+        assertThatThrownBy(() -> writeAfter(Duration.ofMinutes(1), refused)).isSameAs(refused);
+    }
+
+    @ParameterizedTest
+    @EnumSource(ApiException.Kind.class)
+    void neverRepeatsAWriteThatMayHaveReachedTheLeader(ApiException.Kind kind) {
+        var lost = new ApiException(kind, "lost", "", null, null, new HttpTimeoutException("late"));
+        assertThatThrownBy(() -> writeAfter(Duration.ofMinutes(1), lost)).isSameAs(lost);
     }
 
     @Test
