@@ -8,6 +8,7 @@ import io.holdfast.catalog.proto.v1.HistorySum;
 import io.holdfast.catalog.proto.v1.ReadHistoryReply;
 import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
 import io.holdfast.catalog.proto.v1.StoreFill;
+import io.holdfast.common.Uuids;
 import io.micronaut.data.jdbc.runtime.JdbcOperations;
 import java.nio.ByteBuffer;
 import java.sql.PreparedStatement;
@@ -19,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -74,11 +74,7 @@ final class BackupHistoryTables {
     }
 
     private static boolean isUuid(String text) {
-        try {
-            return UUID.fromString(text).toString().equals(text);
-        } catch (IllegalArgumentException e) {
-            return false;
-        }
+        return Uuids.parse(text).filter(id -> id.toString().equals(text)).isPresent();
     }
 
     /** Stores new or updated runs and fill levels, and recomputes the totals of the affected days. */

@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.common.Uuids;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.cli.access.ApprovalCommand;
 import io.holdfast.node.cli.access.AuditCommand;
@@ -405,16 +406,10 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
     }
 
     private static UUID parseUuid(String text) {
-        try {
-            UUID uuid = UUID.fromString(text);
-            if (uuid.toString().equalsIgnoreCase(text)) {
-                return uuid;
-            }
-        } catch (IllegalArgumentException e) {
-            // Reported below.
-        }
-        throw new CommandLine.TypeConversionException(
-                "'" + text + "' is not an id; expected a UUID as shown by 'backups' and 'jobs'");
+        String problem =
+                "'" + text + "' is not an id; expected a UUID as shown by 'backups' and 'jobs'";
+        return Uuids.parse(text)
+                .orElseThrow(() -> new CommandLine.TypeConversionException(problem));
     }
 
     /** Gives every command {@code --help}, {@code --verbose} and the same layout. */

@@ -1,5 +1,6 @@
 package io.holdfast.node.access;
 
+import io.holdfast.common.Uuids;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.NodeApi;
@@ -76,9 +77,7 @@ final class ClientScope {
                 || (client != null
                         && contains(
                                 state.resource(Resource.Type.CLIENT, client)
-                                        .or(() ->
-                                                StateQueries.parseUuid(client)
-                                                        .flatMap(state::resource))));
+                                        .or(() -> Uuids.parse(client).flatMap(state::resource))));
     }
 
     private boolean contains(Optional<VersionedResource> client) {

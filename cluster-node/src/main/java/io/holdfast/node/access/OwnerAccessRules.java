@@ -1,5 +1,6 @@
 package io.holdfast.node.access;
 
+import io.holdfast.common.Uuids;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.BrowseApi;
@@ -17,7 +18,6 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.jobs.OwnerRestoreParams;
 import io.holdfast.node.state.ClientOwnership;
-import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
@@ -133,7 +133,7 @@ final class OwnerAccessRules {
     private Resource ownedClient(@Nullable String nameOrId) {
         String key = Objects.toString(nameOrId, "");
         return Stream.of(
-                        StateQueries.parseUuid(key).flatMap(state::resource),
+                        Uuids.parse(key).flatMap(state::resource),
                         state.resource(Resource.Type.CLIENT, key))
                 .flatMap(Optional::stream)
                 .map(VersionedResource::resource)

@@ -1,6 +1,7 @@
 package io.holdfast.node.access;
 
 import io.holdfast.agent.orders.DownloadPermit;
+import io.holdfast.common.Uuids;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
@@ -123,7 +124,7 @@ final class ResourceWriteRules {
         String subject = Invitation.of(invitation).subject();
         return clientScope.rights().maySomewhere(Permission.CLIENTS)
                 && subject.startsWith(AGENT_PREFIX)
-                && StateQueries.parseUuid(subject.substring(AGENT_PREFIX.length()))
+                && Uuids.parse(subject.substring(AGENT_PREFIX.length()))
                         .filter(id ->
                                 clientScope.contains(id)
                                         || clientScope.state().resource(id).isEmpty())
@@ -163,7 +164,7 @@ final class ResourceWriteRules {
                 !rules.runBefore().equals(now.rules().runBefore())
                         || !rules.runAfter().equals(now.rules().runAfter()),
                 "choose the programs that run on " + name);
-        refuseIf(StateQueries.parseUuid(next.name()).isPresent(), "name a client like an id");
+        refuseIf(Uuids.parse(next.name()).isPresent(), "name a client like an id");
         refuseIf(
                 foreignAddresses.contains(now.address())
                         && was.filter(w ->

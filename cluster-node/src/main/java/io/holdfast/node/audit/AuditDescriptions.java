@@ -3,6 +3,7 @@ package io.holdfast.node.audit;
 import static io.holdfast.node.access.CallPolicy.splitCamelCase;
 
 import io.holdfast.common.LogSanitizer;
+import io.holdfast.common.Uuids;
 import io.holdfast.node.access.CallPolicies;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.AlertApi;
@@ -18,7 +19,6 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.resourcefile.EditableResourceType;
-import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Deed;
@@ -272,7 +272,7 @@ final class AuditDescriptions {
             }
         });
         String name =
-                StateQueries.parseUuid(subject.toString())
+                Uuids.parse(subject.toString())
                         .flatMap(state::resource)
                         .map(r -> r.resource().name())
                         .orElse(formatValue(subject));

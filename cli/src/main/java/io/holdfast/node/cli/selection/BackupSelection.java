@@ -1,5 +1,6 @@
 package io.holdfast.node.cli.selection;
 
+import io.holdfast.common.Uuids;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupLabel;
@@ -62,7 +63,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
     public static BackupSelection find(ClusterClient cluster, String text, @Nullable String at) {
         int colon = text.indexOf(':');
         String name = colon < 0 ? text : text.substring(0, colon);
-        Optional<UUID> id = parseUuid(text);
+        Optional<UUID> id = Uuids.parse(text);
         Optional<ResourceView> client =
                 id.isPresent() ? Optional.empty() : ResourceLookup.findClient(cluster, name);
         if (client.isPresent()) {
@@ -180,14 +181,6 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
                                 CliException.usage(
                                         clientPath + " is not in backup " + piece.piece() + ".",
                                         "Name a path in " + piece.dataPiece() + ".")));
-    }
-
-    private static Optional<UUID> parseUuid(String text) {
-        try {
-            return text.length() == 36 ? Optional.of(UUID.fromString(text)) : Optional.empty();
-        } catch (IllegalArgumentException e) {
-            return Optional.empty();
-        }
     }
 
     public static boolean isIdPrefix(String text) {

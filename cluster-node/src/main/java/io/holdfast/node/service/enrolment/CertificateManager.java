@@ -1,6 +1,7 @@
 package io.holdfast.node.service.enrolment;
 
 import io.grpc.StatusRuntimeException;
+import io.holdfast.common.Uuids;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.CertificateView;
@@ -262,12 +263,10 @@ public final class CertificateManager implements AutoCloseable {
 
     private boolean isClient(String id) {
         ClusterState state = clusterState.get();
-        try {
-            // The cluster state is briefly empty while a node changes its lineage.
-            return !state.isSeeded() || state.resource(UUID.fromString(id)).isPresent();
-        } catch (IllegalArgumentException e) {
-            return id.equals(AgentCertIssuer.PROBE_AGENT_ID);
-        }
+        // The cluster state is briefly empty while a node changes its lineage.
+        return !state.isSeeded()
+                || Uuids.parse(id).flatMap(state::resource).isPresent()
+                || id.equals(AgentCertIssuer.PROBE_AGENT_ID);
     }
 
     private boolean hasKey(Resource client) {

@@ -1,6 +1,7 @@
 package io.holdfast.node.service.owners;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.holdfast.common.Uuids;
 import io.holdfast.common.WeakMemoizer;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
@@ -138,7 +139,7 @@ public final class RestoreTestVerdicts {
      */
     public static boolean isEvidence(ClusterState state, UUID id) {
         return StateResources.find(state, Resource.Type.VERDICT, id)
-                .flatMap(verdict -> StateQueries.parseUuid(client(verdict)))
+                .flatMap(verdict -> Uuids.parse(client(verdict)))
                 .flatMap(state::resource)
                 .isPresent();
     }
@@ -166,7 +167,7 @@ public final class RestoreTestVerdicts {
         return byClient(state).entrySet().stream()
                 .sorted(Map.Entry.comparingByKey())
                 .flatMap(own ->
-                        StateQueries.parseUuid(own.getKey())
+                        Uuids.parse(own.getKey())
                                 .flatMap(id -> StateQueries.of(state).client(id))
                                 .map(StateQueries.Client::view)
                                 .filter(client -> !client.retired())

@@ -4,6 +4,7 @@ import io.grpc.ProxiedSocketAddress;
 import io.grpc.ProxyDetector;
 import io.holdfast.common.BindAddressChooser;
 import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.common.Uuids;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.StatusView.Need;
@@ -142,7 +143,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
     }
 
     private Optional<Resource> roamingClient(String id) {
-        return StateQueries.parseUuid(id)
+        return Uuids.parse(id)
                 .flatMap(clusterState.get()::resource)
                 .filter(r -> r.resource().type() == Resource.Type.CLIENT && r.asClient().roaming())
                 .map(VersionedResource::resource);

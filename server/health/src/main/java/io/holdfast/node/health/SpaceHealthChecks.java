@@ -1,5 +1,6 @@
 package io.holdfast.node.health;
 
+import io.holdfast.common.Uuids;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.health.HealthChecks.Fact;
@@ -15,7 +16,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.stream.Collectors;
 
 /** The {@link HealthChecks} for disk space, which name the clients that fill a disk or delay a bucket. Pure. */
@@ -59,11 +59,7 @@ public final class SpaceHealthChecks {
     }
 
     private static Optional<String> clientName(ClusterState state, String client) {
-        try {
-            return Optional.of(ApiViewFactory.clientName(state, UUID.fromString(client)));
-        } catch (IllegalArgumentException e) {
-            return Optional.empty();
-        }
+        return Uuids.parse(client).map(id -> ApiViewFactory.clientName(state, id));
     }
 
     /** The disks of one node. */

@@ -2,6 +2,7 @@ package io.holdfast.node.history;
 
 import com.google.common.collect.Streams;
 import io.holdfast.catalog.proto.v1.ClientPieces;
+import io.holdfast.common.Uuids;
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.health.BackupFreshness;
@@ -203,7 +204,7 @@ final class RestorePointFinder {
     }
 
     private Optional<Point> pointFromCatalog(long began, ClientPieces listed) {
-        return StateQueries.parseUuid(listed.getNewestId())
+        return Uuids.parse(listed.getNewestId())
                 .map(piece ->
                         new Point(
                                 Math.min(began, listed.getNewestMicros()),

@@ -1,6 +1,7 @@
 package io.holdfast.node.state;
 
 import com.google.common.hash.Hashing;
+import io.holdfast.common.Uuids;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.init.UserAccount;
 import io.holdfast.replication.state.ClusterState;
@@ -156,7 +157,6 @@ public final class ClientOwnership {
 
     /** Returns the client whose backup a restore's input reads. Its id is the last segment of the storage path. */
     public static Optional<UUID> sourceClientOf(Identifier input) {
-        return StateQueries.parseUuid(
-                input.location().substring(input.location().lastIndexOf('/') + 1));
+        return Uuids.parse(input.location().substring(input.location().lastIndexOf('/') + 1));
     }
 }

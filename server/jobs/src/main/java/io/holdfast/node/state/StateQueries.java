@@ -1,5 +1,6 @@
 package io.holdfast.node.state;
 
+import io.holdfast.common.Uuids;
 import io.holdfast.modeswitch.AddressResolution;
 import io.holdfast.modeswitch.ClusterAddressResolver;
 import io.holdfast.modeswitch.EndpointSiteMap;
@@ -178,7 +179,7 @@ public final class StateQueries {
     /** The client of a name or an id. */
     public Client client(String nameOrId) {
         return state.resource(Resource.Type.CLIENT, nameOrId)
-                .or(() -> parseUuid(nameOrId).flatMap(state::resource))
+                .or(() -> Uuids.parse(nameOrId).flatMap(state::resource))
                 .filter(r -> r.resource().type() == Resource.Type.CLIENT)
                 .map(StateQueries::toClient)
                 .orElseThrow(() ->
@@ -203,7 +204,7 @@ public final class StateQueries {
         }
         return peer.role().equals(PeerIdentity.AGENT_ROLE)
                 ? "client "
-                        + parseUuid(peer.id())
+                        + Uuids.parse(peer.id())
                                 .flatMap(this::client)
                                 .map(c -> c.name())
                                 .orElse(peer.id())
@@ -220,7 +221,7 @@ public final class StateQueries {
     private String subjectName(MatchResult subject) {
         return subject.group(1) == null
                 ? displayName(subject.group())
-                : parseUuid(subject.group(1))
+                : Uuids.parse(subject.group(1))
                         .flatMap(this::client)
                         .map(c -> "client " + c.name())
                         .orElse(subject.group());
@@ -520,17 +521,9 @@ public final class StateQueries {
         return new StateCommand.SetSuspended(reasons);
     }
 
-    public static Optional<UUID> parseUuid(String text) {
-        try {
-            return text.length() == 36 ? Optional.of(UUID.fromString(text)) : Optional.empty();
-        } catch (IllegalArgumentException e) {
-            return Optional.empty();
-        }
-    }
-
     /** Returns the id of the job that made a backup, as its row records it. */
     public static Optional<UUID> jobIdOf(CatalogRecord backup) {
-        return parseUuid(backup.optional().getOrDefault("job", ""));
+        return Uuids.parse(backup.optional().getOrDefault("job", ""));
     }
 
     /** Derives an id from a name, so that every node and every retry gets the same one. */

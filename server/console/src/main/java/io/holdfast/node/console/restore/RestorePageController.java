@@ -1,5 +1,6 @@
 package io.holdfast.node.console.restore;
 
+import io.holdfast.common.Uuids;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
@@ -218,11 +219,8 @@ class RestorePageController {
     }
 
     private static UUID uuidField(ConsoleRequest request, String field) {
-        try {
-            return UUID.fromString(request.field(field));
-        } catch (IllegalArgumentException e) {
-            throw new FormatException(field, request.field(field), "an id");
-        }
+        String text = request.field(field);
+        return Uuids.parse(text).orElseThrow(() -> new FormatException(field, text, "an id"));
     }
 
     /** Returns a numeric field's value; 0 if it is missing or invalid. */
