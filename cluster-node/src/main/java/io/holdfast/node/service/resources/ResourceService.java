@@ -483,14 +483,13 @@ public record ResourceService(
         AgentAddressCheck agents = new AgentAddressCheck(trial.state());
         for (ResourceView view : changes.put()) {
             String what = view.type() + " " + view.name();
+            Optional<Resource> changed = findResource(trial.state(), view.id());
             try {
-                findResource(trial.state(), view.id())
-                        .ifPresent(next -> requireValidPool(trial.state(), next));
+                changed.ifPresent(next -> requireValidPool(trial.state(), next));
             } catch (ApiException e) {
                 refused.add(refusal(what, e));
             }
-            findResource(trial.state(), view.id())
-                    .flatMap(next -> agents.findConflict(findResource(now, view.id()), next))
+            changed.flatMap(next -> agents.findConflict(findResource(now, view.id()), next))
                     .ifPresent(taken ->
                             refused.add(
                                     new ForecastView.Refusal(

@@ -98,9 +98,13 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
         }
 
         public Set<Site> expiringSites() {
+            return sitesThat(Action.EXPIRE);
+        }
+
+        private Set<Site> sitesThat(Action action) {
             Set<Site> sites = new TreeSet<>();
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
-                if (at(site).action() == Action.EXPIRE) {
+                if (at(site).action() == action) {
                     sites.add(site);
                 }
             }
@@ -137,13 +141,7 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
         }
 
         public Set<Site> keepingSites() {
-            Set<Site> sites = new TreeSet<>();
-            for (Site site : List.of(Site.LOCAL, Site.DR)) {
-                if (at(site).action() == Action.KEEP) {
-                    sites.add(site);
-                }
-            }
-            return sites;
+            return sitesThat(Action.KEEP);
         }
 
         /** Returns the combined action: KEEP while any site keeps the piece. */
