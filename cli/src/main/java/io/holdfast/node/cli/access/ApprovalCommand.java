@@ -114,7 +114,6 @@ public final class ApprovalCommand {
         String reason = "";
     }
 
-    /** Lists requests. */
     @Command(
             name = "list",
             description = "Show whether approval is required, the approvers and the requests.",
@@ -142,7 +141,6 @@ public final class ApprovalCommand {
         }
     }
 
-    /** Shows a request. */
     @Command(
             name = "show",
             description = "Show what a request would do.",
@@ -156,7 +154,6 @@ public final class ApprovalCommand {
         }
     }
 
-    /** Approves a request. */
     @Command(
             name = "approve",
             description = "Approve a request. It runs as soon as it has two signatures.",
@@ -173,7 +170,6 @@ public final class ApprovalCommand {
         }
     }
 
-    /** Rejects or withdraws a request. */
     @Command(
             name = "reject",
             description = "Reject a request, or withdraw your own. One rejection is enough.",
@@ -193,7 +189,6 @@ public final class ApprovalCommand {
         }
     }
 
-    /** Requests that two-person approval be enabled. */
     @Command(
             name = "on",
             description =
@@ -209,7 +204,6 @@ public final class ApprovalCommand {
         }
     }
 
-    /** Requests that two-person approval be disabled. */
     @Command(
             name = "off",
             description = "Disable two-person approval. This needs two approvers, too.",
@@ -224,7 +218,6 @@ public final class ApprovalCommand {
         }
     }
 
-    /** Requests that the caller become an approver. */
     @Command(
             name = "join",
             description = "Ask to become an approver. Two approvers must agree.",

@@ -47,7 +47,6 @@ import picocli.CommandLine.Option;
         footer = {"", "Example: holdfast audit list --since 2d"})
 public final class AuditCommand {
 
-    /** Lists entries. */
     @Command(
             name = "list",
             description = "List the newest entries, including those still queued on the node.",
@@ -164,7 +163,6 @@ public final class AuditCommand {
         }
     }
 
-    /** Verifies the nodes' copies of the log, or an export. */
     @Command(
             name = "verify",
             description = {

@@ -73,7 +73,6 @@ public final class CertificatesCommand extends ApiCommand {
         return table.toString();
     }
 
-    /** Renews the certificates of nodes, users and the calling operator. */
     @Command(
             name = "renew",
             description =

@@ -70,7 +70,6 @@ public final class OperatorCommand {
         }
     }
 
-    /** Adds an operator. */
     @Command(
             name = "add",
             description =
@@ -171,7 +170,6 @@ public final class OperatorCommand {
         }
     }
 
-    /** Revokes an operator. */
     @Command(
             name = "revoke",
             description = "Refuse an operator from now on, at both sites, within seconds.",
@@ -199,7 +197,6 @@ public final class OperatorCommand {
 
     private record Listed(@JsonUnwrapped CertificateView certificate, @Nullable String rights) {}
 
-    /** Lists operators. */
     @Command(
             name = "list",
             description = "List the operators.",

@@ -60,7 +60,6 @@ public final class OwnerCommand {
         return Optional.ofNullable(system.handover()).map(OwnerApi.Handover::declinedBy);
     }
 
-    /** Lists clients with their owners. */
     @Command(
             name = "systems",
             description =
@@ -107,7 +106,6 @@ public final class OwnerCommand {
         }
     }
 
-    /** Lists a client's verdicts. */
     @Command(
             name = "verdicts",
             description =
@@ -151,7 +149,6 @@ public final class OwnerCommand {
         }
     }
 
-    /** Shows the messages about a client, and optionally posts a reply. */
     @Command(
             name = "messages",
             description =
@@ -202,7 +199,6 @@ public final class OwnerCommand {
         }
     }
 
-    /** Signs or revokes the permits that let owners restore across their clients. */
     @Command(
             name = "permit",
             description = {

@@ -99,7 +99,6 @@ public final class PortalCommand implements Callable<Integer> {
                                 "Create one first: holdfast portal add --help"));
     }
 
-    /** Adds a portal. */
     @Command(
             name = "add",
             description =
@@ -217,7 +216,6 @@ public final class PortalCommand implements Callable<Integer> {
         }
     }
 
-    /** Lists portals. */
     @Command(
             name = "list",
             description = "List the portals.",
@@ -233,7 +231,6 @@ public final class PortalCommand implements Callable<Integer> {
         }
     }
 
-    /** Revokes a portal. */
     @Command(
             name = "revoke",
             description = "Refuse a portal from now on, at both sites.",

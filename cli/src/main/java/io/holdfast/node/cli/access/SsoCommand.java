@@ -75,7 +75,6 @@ public final class SsoCommand {
                 + "Add a user: holdfast user add NAME --role ROLE --sso WHO\n";
     }
 
-    /** Configures the provider. */
     @Command(
             name = "set",
             description =
@@ -176,7 +175,6 @@ public final class SsoCommand {
         }
     }
 
-    /** Shows the provider. */
     @Command(
             name = "show",
             description = "Show the provider and the settings to enter there.",
@@ -192,7 +190,6 @@ public final class SsoCommand {
         }
     }
 
-    /** Removes the provider. */
     @Command(
             name = "remove",
             description = "Turn single sign-on off. Its users stay, and cannot sign in again.",

@@ -45,7 +45,6 @@ public final class TokenCommand {
                 : UserAccount.TOKEN_NAME_PREFIX + name;
     }
 
-    /** Adds a token. */
     @Command(
             name = "add",
             description = "Create a token, and print it once. Needs the passphrase.",
@@ -115,7 +114,6 @@ public final class TokenCommand {
         }
     }
 
-    /** Lists tokens. */
     @Command(
             name = "list",
             description = "List the tokens.",
@@ -127,7 +125,6 @@ public final class TokenCommand {
         }
     }
 
-    /** Revokes a token. */
     @Command(
             name = "revoke",
             description = "Revoke a token now, at both sites.",

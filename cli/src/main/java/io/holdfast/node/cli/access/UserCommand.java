@@ -165,7 +165,6 @@ public final class UserCommand {
         return "User " + user.name() + " is " + Rights.parse(user.rights()).title() + ".";
     }
 
-    /** Adds a user. */
     @Command(
             name = "add",
             description =
@@ -199,7 +198,6 @@ public final class UserCommand {
         }
     }
 
-    /** Changes a user. */
     @Command(
             name = "set",
             description =
@@ -275,7 +273,6 @@ public final class UserCommand {
         }
     }
 
-    /** Lists users. */
     @Command(
             name = "list",
             description = "List the users.",
@@ -287,7 +284,6 @@ public final class UserCommand {
         }
     }
 
-    /** Removes a user. */
     @Command(
             name = "remove",
             description = "Remove a user: the key is revoked and all sessions end, at both sites.",

@@ -61,7 +61,6 @@ public final class BootstrapCommand {
                                         .collect(Collectors.toSet())));
     }
 
-    /** Writes the installer. */
     @Command(
             name = "build",
             description = {

@@ -75,7 +75,6 @@ public final class ClientCommand {
         return fields;
     }
 
-    /** Adds a client. */
     @Command(
             name = "add",
             description = {
@@ -346,7 +345,6 @@ public final class ClientCommand {
         return Stream.concat(Stream.of(client.address()), client.drAddress().stream()).toList();
     }
 
-    /** Re-enrols a client's agents. */
     @Command(
             name = "enrol",
             description = {
@@ -454,7 +452,6 @@ public final class ClientCommand {
         }
     }
 
-    /** Revokes a client's certificates. */
     @Command(
             name = "revoke",
             description =
@@ -480,7 +477,6 @@ public final class ClientCommand {
         }
     }
 
-    /** Stops backing up a client. */
     @Command(
             name = "retire",
             description =

@@ -114,7 +114,6 @@ public final class CatalogCommand {
         }
     }
 
-    /** Lists the catalogs. */
     @Command(
             name = "list",
             description =

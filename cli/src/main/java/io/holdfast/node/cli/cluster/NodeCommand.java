@@ -71,7 +71,6 @@ public final class NodeCommand {
         return nodes.verboseOnly("EPOCH").verboseOnly("LOG");
     }
 
-    /** Lists nodes. */
     @Command(
             name = "list",
             description = "List the nodes of all sites, and whether they answer.",
@@ -85,7 +84,6 @@ public final class NodeCommand {
         }
     }
 
-    /** Shows a node. */
     @Command(
             name = "show",
             description = "Show a node, its certificates and its problems.",
@@ -121,7 +119,6 @@ public final class NodeCommand {
         }
     }
 
-    /** Revokes a node's certificates. */
     @Command(
             name = "revoke",
             description = {
@@ -150,7 +147,6 @@ public final class NodeCommand {
         }
     }
 
-    /** Re-enrols a node. */
     @Command(
             name = "enrol",
             description =

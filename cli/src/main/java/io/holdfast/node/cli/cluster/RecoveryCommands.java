@@ -148,7 +148,6 @@ public final class RecoveryCommands {
         }
     }
 
-    /** Rebuilds a lost node on this machine. */
     @Command(
             name = "recover",
             description = {
@@ -244,7 +243,6 @@ public final class RecoveryCommands {
         }
     }
 
-    /** Changes a node's address or host name. */
     @Command(
             name = "move",
             description = {
@@ -307,7 +305,6 @@ public final class RecoveryCommands {
         }
     }
 
-    /** Proves that a recovery would work. */
     @Command(
             name = "verify-mbr",
             description = {
@@ -352,7 +349,6 @@ public final class RecoveryCommands {
         }
     }
 
-    /** Fills a catalog from a store. */
     @Command(
             name = "rebuild",
             description = {
@@ -393,7 +389,6 @@ public final class RecoveryCommands {
         }
     }
 
-    /** Moves a catalog to another database. */
     @Command(
             name = "move",
             description = {

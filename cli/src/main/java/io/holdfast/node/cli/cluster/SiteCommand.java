@@ -63,7 +63,6 @@ public final class SiteCommand {
         return saved.with(mbr);
     }
 
-    /** Adds DR or the witness. */
     @Command(
             name = "add",
             description = {
@@ -168,7 +167,6 @@ public final class SiteCommand {
         }
     }
 
-    /** Removes DR or the witness. */
     @Command(
             name = "remove",
             description = {
@@ -229,7 +227,6 @@ public final class SiteCommand {
         }
     }
 
-    /** Declares a site lost. */
     @Command(
             name = "abandon",
             description = {

@@ -35,7 +35,6 @@ final class StorageNodeCommands {
 
     private record Changed(String node, String site, List<JoinShellSnippet> join) {}
 
-    /** Adds a storage node. */
     @Command(
             name = "add",
             description = {
@@ -108,7 +107,6 @@ final class StorageNodeCommands {
         }
     }
 
-    /** Removes a storage node. */
     @Command(
             name = "remove",
             description = {

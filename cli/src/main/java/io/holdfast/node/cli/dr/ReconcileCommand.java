@@ -43,7 +43,6 @@ public final class ReconcileCommand extends ApiCommand {
         return ExitCode.DONE;
     }
 
-    /** Applies the returned site's changes at this site. */
     @Command(
             name = "apply",
             description = {
@@ -116,7 +115,6 @@ public final class ReconcileCommand extends ApiCommand {
         }
     }
 
-    /** Signs the report. */
     @Command(
             name = "sign",
             description = {

@@ -97,7 +97,6 @@ public final class RehearseCommand extends ApiCommand {
         }
     }
 
-    /** Lists reports. */
     @Command(
             name = "list",
             description = "List the reports that are kept, newest first.",
@@ -115,7 +114,6 @@ public final class RehearseCommand extends ApiCommand {
         }
     }
 
-    /** Shows a report. */
     @Command(
             name = "show",
             description = "Show one report: a page of text, or all of it with --json.",
@@ -145,7 +143,6 @@ public final class RehearseCommand extends ApiCommand {
         }
     }
 
-    /** Schedules rehearsals. */
     @Command(
             name = "schedule",
             description = "Run rehearsals on a schedule.",

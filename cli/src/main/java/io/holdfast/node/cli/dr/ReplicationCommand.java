@@ -26,7 +26,6 @@ import picocli.CommandLine.Parameters;
         subcommands = {ReplicationCommand.Add.class, ReplicationCommand.Listing.class},
         footer = {"", "Example: holdfast replication list"})
 public final class ReplicationCommand {
-    /** Adds a row. */
     @Command(
             name = "add",
             description = "Add a row. Without ports it applies to every port of the host.",
@@ -69,7 +68,6 @@ public final class ReplicationCommand {
         }
     }
 
-    /** Lists rows. */
     @Command(
             name = "list",
             description = "List the rows.",

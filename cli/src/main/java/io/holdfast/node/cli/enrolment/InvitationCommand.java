@@ -25,7 +25,6 @@ import picocli.CommandLine.Parameters;
         subcommands = {InvitationCommand.Listing.class, InvitationCommand.Withdraw.class},
         footer = {"", "Example: holdfast invitation list"})
 public final class InvitationCommand {
-    /** Lists invitations. */
     @Command(
             name = "list",
             description = "List the invitations. No token can be shown again.",
@@ -52,7 +51,6 @@ public final class InvitationCommand {
         }
     }
 
-    /** Withdraws an invitation. */
     @Command(
             name = "withdraw",
             description = "Invalidate an unused join command.",

@@ -39,7 +39,6 @@ import picocli.CommandLine.Parameters;
         subcommands = JobCommand.Run.class,
         footer = {"", "Example: holdfast job run INPUT OUTPUT"})
 public final class JobCommand {
-    /** Starts a job from two identifiers. */
     @Command(
             name = "run",
             description = {

@@ -42,7 +42,6 @@ import picocli.CommandLine.Parameters;
         subcommands = {JobIdentifierCommand.Parse.class, JobIdentifierCommand.Rewrite.class},
         footer = {"", "Example: holdfast identifier parse '10.10.11.22:3456?READ?/home'"})
 public final class JobIdentifierCommand {
-    /** Parses an identifier. */
     @Command(
             name = "parse",
             description = "Show the parts of an identifier. Works offline.",
@@ -98,7 +97,6 @@ public final class JobIdentifierCommand {
         }
     }
 
-    /** Rewrites an identifier. */
     @Command(
             name = "rewrite",
             description = {

@@ -130,7 +130,6 @@ public final class KeyCommand {
                 throws IOException;
     }
 
-    /** Adds a key. */
     @Command(
             name = "add",
             description = {
@@ -163,7 +162,6 @@ public final class KeyCommand {
         }
     }
 
-    /** Lists keys. */
     @Command(
             name = "list",
             description = "List the keys.",
@@ -177,7 +175,6 @@ public final class KeyCommand {
         }
     }
 
-    /** Shows a key. */
     @Command(
             name = "show",
             description = "Show a key and its clients.",
@@ -195,7 +192,6 @@ public final class KeyCommand {
         }
     }
 
-    /** Verifies the passphrase. */
     @Command(
             name = "check",
             description =
@@ -242,7 +238,6 @@ public final class KeyCommand {
         }
     }
 
-    /** Removes a key. */
     @Command(
             name = "remove",
             description =

@@ -104,7 +104,6 @@ final class PassphraseCommand {
         }
     }
 
-    /** Changes a passphrase. */
     @Command(
             name = "passwd",
             description = {
@@ -125,7 +124,6 @@ final class PassphraseCommand {
         }
     }
 
-    /** Adds a passphrase. */
     @Command(
             name = "add",
             description = "Add a passphrase, for one person or for a safe.",
@@ -162,7 +160,6 @@ final class PassphraseCommand {
         }
     }
 
-    /** Removes a passphrase. */
     @Command(
             name = "remove",
             description = "Withdraw a passphrase. Give another one, which stays.",
@@ -190,7 +187,6 @@ final class PassphraseCommand {
         }
     }
 
-    /** Lists the passphrases. */
     @Command(
             name = "list",
             description = "List the passphrases' names, and the nodes that lack the last change.",

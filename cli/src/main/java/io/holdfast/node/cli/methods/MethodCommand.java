@@ -166,7 +166,6 @@ public final class MethodCommand {
         }
     }
 
-    /** Lists methods and vendors. */
     @Command(
             name = "list",
             description = "List the methods of the repository, and the vendors that are trusted.",
@@ -223,7 +222,6 @@ public final class MethodCommand {
         }
     }
 
-    /** Shows one method. */
     @Command(
             name = "show",
             description =
@@ -311,7 +309,6 @@ public final class MethodCommand {
         }
     }
 
-    /** Checks one client's agents, and pushes missing or outdated methods. */
     @Command(
             name = "push",
             description = {

@@ -78,7 +78,6 @@ final class MethodEditCommands {
         return other.filter(o -> o.compareTo(version) >= 0).isEmpty();
     }
 
-    /** Adds a package. */
     @Command(
             name = "add",
             description = {
@@ -248,7 +247,6 @@ final class MethodEditCommands {
         }
     }
 
-    /** Rolls a version out to more clients. */
     @Command(
             name = "rollout",
             description = "Roll out a newer version to more clients. Clients that have it keep it.",
@@ -299,7 +297,6 @@ final class MethodEditCommands {
         }
     }
 
-    /** Rolls clients back to an earlier version. */
     @Command(
             name = "rollback",
             description =
@@ -342,7 +339,6 @@ final class MethodEditCommands {
         }
     }
 
-    /** Removes packages. */
     @Command(
             name = "remove",
             description =

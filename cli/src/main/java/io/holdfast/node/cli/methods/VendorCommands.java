@@ -64,7 +64,6 @@ final class VendorCommands {
         return VendorKeys.ofPem(text);
     }
 
-    /** Trusts a vendor. */
     @Command(
             name = "trust",
             description = {
@@ -108,7 +107,6 @@ final class VendorCommands {
         }
     }
 
-    /** Stops trusting a vendor. */
     @Command(
             name = "distrust",
             description =
@@ -156,7 +154,6 @@ final class VendorCommands {
         }
     }
 
-    /** Generates a vendor's key pair. */
     @Command(
             name = "keygen",
             description =
@@ -195,7 +192,6 @@ final class VendorCommands {
         }
     }
 
-    /** Builds and signs a package. */
     @Command(
             name = "sign",
             description = "For vendors: make a signed package of a folder that has a method.json.",

@@ -43,7 +43,6 @@ import picocli.CommandLine.Parameters;
         subcommands = {AlertCommand.Listing.class, AlertCommand.SendTest.class},
         footer = {"", "Example: holdfast alert add chat --via slack --secret-file url.txt"})
 public final class AlertCommand {
-    /** Lists the alerts. */
     @Command(
             name = "list",
             description = "List the alerts. Delivery failures appear in 'status'.",
@@ -79,7 +78,6 @@ public final class AlertCommand {
         }
     }
 
-    /** Sends a test alert. */
     @Command(
             name = "test",
             description =

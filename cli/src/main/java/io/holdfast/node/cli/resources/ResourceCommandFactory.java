@@ -56,44 +56,37 @@ import picocli.CommandLine.Parameters;
 public final class ResourceCommandFactory {
     private ResourceCommandFactory() {}
 
-    /** The parent of the {@code group} commands. */
     @Command(
             name = "group",
             subcommands = {GroupRestoreCommand.class, GroupRestoresCommand.class},
             footer = {"", "Example: holdfast group list"})
     public static final class Groups {}
 
-    /** The parent of the {@code schedule} commands. */
     @Command(
             name = "schedule",
             footer = {"", "Example: holdfast schedule list"})
     public static final class Schedules {}
 
-    /** The parent of the {@code policy} commands. */
     @Command(
             name = "policy",
             footer = {"", "Example: holdfast policy list"})
     public static final class Policies {}
 
-    /** The parent of the {@code contact} commands. */
     @Command(
             name = "contact",
             footer = {"", "Example: holdfast contact list"})
     public static final class Contacts {}
 
-    /** The parent of the commands for the WAN link between the sites. */
     @Command(
             name = "link",
             footer = {"", "Example: holdfast link show dr"})
     public static final class Links {}
 
-    /** The parent of the {@code device} commands. */
     @Command(
             name = "device",
             footer = {"", "Example: holdfast device list"})
     public static final class Devices {}
 
-    /** The parent of the {@code catalog} commands. */
     @Command(
             name = "catalog",
             subcommands = {
@@ -258,7 +251,6 @@ public final class ResourceCommandFactory {
         }
     }
 
-    /** Adds a resource. */
     @Command(name = "add")
     private static final class Add extends Verb {
         @Parameters(index = "0", paramLabel = "NAME", description = "Unique among its type.")
@@ -296,7 +288,6 @@ public final class ResourceCommandFactory {
         }
     }
 
-    /** Changes a resource. */
     @Command(name = "set")
     private static final class Set extends Verb {
         @Parameters(index = "0", paramLabel = "NAME", description = "Its name or id.")
@@ -396,7 +387,6 @@ public final class ResourceCommandFactory {
         }
     }
 
-    /** Lists the resources of one type. */
     @Command(name = "list")
     private static final class Listing extends Verb {
         Listing(EditableResourceType kind) {
@@ -436,7 +426,6 @@ public final class ResourceCommandFactory {
         }
     }
 
-    /** Shows a resource and the resources that refer to it. */
     @Command(name = "show")
     private static final class Show extends Verb {
         @Parameters(index = "0", paramLabel = "NAME", description = "Its name or id.")
@@ -557,7 +546,6 @@ public final class ResourceCommandFactory {
         }
     }
 
-    /** Removes a resource. */
     @Command(name = "remove")
     private static final class Remove extends Verb {
         @Parameters(index = "0", paramLabel = "NAME", description = "Its name or id.")

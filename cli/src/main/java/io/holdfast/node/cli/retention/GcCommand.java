@@ -46,7 +46,6 @@ public final class GcCommand extends ApiCommand {
         return ExitCode.DONE;
     }
 
-    /** Shows the status of garbage collection. */
     @Command(
             name = "status",
             description = "Show marked data, what blocks its deletion, and recent runs.",

@@ -31,7 +31,6 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast hold list"})
 public final class HoldCommand {
-    /** Places a hold. */
     @Command(
             name = "add",
             description = "Hold a backup, or all backups of a client, present and future.",
@@ -77,7 +76,6 @@ public final class HoldCommand {
         }
     }
 
-    /** Releases a hold. */
     @Command(
             name = "release",
             description = {
@@ -116,7 +114,6 @@ public final class HoldCommand {
         }
     }
 
-    /** Lists holds. */
     @Command(
             name = "list",
             description = "List the holds.",

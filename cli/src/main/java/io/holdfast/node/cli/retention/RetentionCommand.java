@@ -47,7 +47,6 @@ public final class RetentionCommand {
                 + policy.retentionDr().map(dr -> ", at DR " + dr + orderNote).orElse("");
     }
 
-    /** Shows the policies, and whether each backup is kept or expires. */
     @Command(
             name = "show",
             description = "Show the retention of every policy, and why backups stay or expire.",
@@ -121,7 +120,6 @@ public final class RetentionCommand {
         }
     }
 
-    /** Ends the suspension of expiry after a jump of the clock. */
     @Command(
             name = "confirm-clock",
             description =
@@ -141,7 +139,6 @@ public final class RetentionCommand {
         }
     }
 
-    /** Changes a policy. */
     @Command(
             name = "set",
             description = "Change the retention of a policy, including its existing backups.",

@@ -148,7 +148,6 @@ final class BucketCommands {
         }
     }
 
-    /** Attaches a bucket to a node's store. */
     @Command(
             name = "attach",
             description = {
@@ -254,7 +253,6 @@ final class BucketCommands {
         }
     }
 
-    /** Rebuilds a store's folder from its bucket. */
     @Command(
             name = "fetch",
             description = {

@@ -46,7 +46,6 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast storage list"})
 public final class StorageCommand {
-    /** Lists storages. */
     @Command(
             name = "list",
             description =
@@ -104,7 +103,6 @@ public final class StorageCommand {
         }
     }
 
-    /** Switches a storage to the other site's store. */
     @Command(
             name = "failover",
             description = "Use the other site's store in place of one that is lost.",
@@ -133,7 +131,6 @@ public final class StorageCommand {
         }
     }
 
-    /** Switches a storage back to its own store. */
     @Command(
             name = "failback",
             description = "Switch back to a storage's own store once it has all data.",
