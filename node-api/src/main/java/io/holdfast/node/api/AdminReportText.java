@@ -30,8 +30,7 @@ public final class AdminReportText {
                 ? backups
                 : backups
                         + ", but "
-                        + Counts.of(marked, "client")
-                        + (marked == 1 ? " has" : " have")
+                        + Counts.of(marked, "client has", "clients have")
                         + " a suspect or bad backup";
     }
 

@@ -71,8 +71,7 @@ public record Recoverability(List<String> parts) {
                     + (atOneSite == 0
                             ? ""
                             : " "
-                                    + Counts.of(atOneSite, "backup")
-                                    + (atOneSite == 1 ? " has" : " have")
+                                    + Counts.of(atOneSite, "backup has", "backups have")
                                     + " no second copy.");
         }
         if (client.atBoth()) {

@@ -185,8 +185,7 @@ final class ClientImport {
     }
 
     private String describeAdded() {
-        int added = result.added().size();
-        return Counts.of(added, "client") + (added == 1 ? " is added" : " are added");
+        return Counts.of(result.added().size(), "client is", "clients are") + " added";
     }
 
     private String read(Path file) throws IOException {

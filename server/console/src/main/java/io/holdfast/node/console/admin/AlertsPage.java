@@ -1,6 +1,7 @@
 package io.holdfast.node.console.admin;
 
 import io.holdfast.node.api.AlertApi;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.standard.AlertResource;
@@ -67,8 +68,7 @@ public record AlertsPage(List<Need> problems, Optional<List<Channel>> channels) 
         boolean noChannels = channels.filter(List::isEmpty).isPresent();
         return problems.isEmpty()
                 ? "Nothing needs attention" + (noChannels ? ", but nobody would be notified" : "")
-                : PageFormat.count(problems.size(), "thing")
-                        + (problems.size() == 1 ? " needs" : " need")
+                : Counts.of(problems.size(), "thing needs", "things need")
                         + " attention"
                         + (noChannels ? ", and nobody is notified" : "");
     }

@@ -1,5 +1,6 @@
 package io.holdfast.node.console.overview;
 
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
@@ -102,8 +103,7 @@ public record OverviewPage(
     }
 
     private String attentionSummary() {
-        return PageFormat.count(status.needs().size(), "thing")
-                + (status.needs().size() == 1 ? " needs attention" : " need attention");
+        return Counts.of(status.needs().size(), "thing needs", "things need") + " attention";
     }
 
     public String subtitle() {
@@ -122,9 +122,7 @@ public record OverviewPage(
         }
         long never = countClients(c -> c.newest() == null);
         if (never > 0) {
-            return PageFormat.count(never, "client")
-                    + (never == 1 ? " has" : " have")
-                    + " no backup to restore from.";
+            return Counts.of(never, "client has", "clients have") + " no backup to restore from.";
         }
         return isSingleSite()
                 ? "Add a DR site so that backups survive the loss of this one."
