@@ -118,7 +118,11 @@ class RaftPowerLossIT {
                             disk, Writer.class, 60, tls.toString(), Integer.toString(port));
             try (RaftHost host = start(disk.folder().resolve("raft"), tls, freePort())) {
                 awaitLeader(host);
-                ClusterState state = RaftHost.await(host.readLinearizable(LINEAGE));
+                // A write returns once all earlier entries have been applied.
+                var note = new StateCommand.AuditNote("test", "restarted", "");
+                RaftHost.await(host.submit(LINEAGE, EPOCH, note, new UUID(0x7002L, 0)))
+                        .requireDone();
+                ClusterState state = host.state(LINEAGE);
                 for (String n : written) {
                     assertThat(state.resource(new UUID(0x7000L, Long.parseLong(n))))
                             .as("resource %s of %s acknowledged ones", n, written.size())

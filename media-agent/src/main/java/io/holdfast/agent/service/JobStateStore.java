@@ -85,11 +85,6 @@ public final class JobStateStore {
         return store;
     }
 
-    /** Jobs whose outcome nobody has acknowledged yet. */
-    public List<UUID> unacknowledgedJobs() throws IOException {
-        return list(OUTCOME_SUFFIX);
-    }
-
     /**
      * Durably records that a job is running.
      *

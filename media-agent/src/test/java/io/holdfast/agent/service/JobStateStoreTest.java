@@ -38,7 +38,6 @@ class JobStateStoreTest {
         book.finish(job, List.of(line), outcome);
         JobStateStore again = JobStateStore.open(dir);
         assertThat(again.outcome(job)).contains(new JobStateStore.Finished(List.of(line), outcome));
-        assertThat(again.unacknowledgedJobs()).containsExactly(job);
         again.forget(job);
         again.forget(job);
         assertThat(JobStateStore.open(dir).outcome(job)).isEmpty();

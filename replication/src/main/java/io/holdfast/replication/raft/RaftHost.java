@@ -419,20 +419,6 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Returns a state that includes every write acknowledged before this call, on any node. Fails with
-     * {@link SubmitException.Unavailable} when nobody leads.
-     */
-    public CompletableFuture<ClusterState> readLinearizable(UUID lineage) {
-        return CompletableFuture.supplyAsync(
-                () ->
-                        callUnchecked(() -> {
-                            leaderOperations.readBarrier(lineage);
-                            return state(lineage);
-                        }),
-                ratis.executor());
-    }
-
-    /**
      * Blocks until a majority of the voters has answered a message sent after this call.
      *
      * @return false on timeout, or if this node does not lead in this term

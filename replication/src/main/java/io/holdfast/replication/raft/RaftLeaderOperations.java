@@ -108,30 +108,6 @@ final class RaftLeaderOperations {
                 e);
     }
 
-    /** Blocks until this node has applied every write that any node acknowledged before the call. */
-    void readBarrier(UUID lineage) throws IOException {
-        if (!ratis.isOpen(lineage)) {
-            throw ratis.notOpen(lineage);
-        }
-        IOException last = null;
-        for (int attempt = 0; attempt < ratis.maxAttempts() && ratis.isOpen(lineage); attempt++) {
-            try {
-                RaftClientReply reply =
-                        ratis.submitLocally(
-                                lineage, Message.EMPTY, RaftClientRequest.readRequestType());
-                if (reply.isSuccess()) {
-                    return;
-                }
-                last = reply.getException();
-            } catch (IOException e) {
-                last = e;
-            }
-            RatisNode.sleepBeforeRetry();
-        }
-        throw new SubmitException.Unavailable(
-                "Node " + ratis.nodeId() + " knows of no leader.", last);
-    }
-
     /** Whether a majority still answers this node as the leader of this term. */
     boolean confirmLeadership(UUID lineage, long term) {
         if (!isLeaderInTerm(lineage, term)) {

@@ -146,9 +146,9 @@ class RaftHostTest {
                         E1,
                         new StateCommand.PutResource(Samples.client(10, "renamed"), 1));
         assertThat(there.requireDone()).isEqualTo(2);
-        ClusterState read = RaftHost.await(d1.host.readLinearizable(LINEAGE1));
-        assertThat(read.resource(Resource.Type.CLIENT, "renamed")).isPresent();
-        assertThat(RaftHost.await(l1.host.readLinearizable(LINEAGE1)).resources()).hasSize(1);
+        caughtUp(d1, l1, LINEAGE1);
+        assertThat(d1.state(LINEAGE1).resource(Resource.Type.CLIENT, "renamed")).isPresent();
+        assertThat(l1.state(LINEAGE1).resources()).hasSize(1);
 
         CommittedWrite refused = write(l1, LINEAGE1, E2, new StateCommand.AuditNote("a", "b", ""));
         assertThat(((CommandReply.Refused) refused.reply()).code())
@@ -481,7 +481,7 @@ class RaftHostTest {
 
         l1.start(E1);
         eventually("l1 leads again", () -> l1.host.isLeader(LINEAGE1));
-        assertThat(RaftHost.await(l1.host.readLinearizable(LINEAGE1))).isEqualTo(before);
+        eventually("l1 has replayed its log", () -> l1.state(LINEAGE1).equals(before));
 
         d1.start(E1);
         caughtUp(d1, l1, LINEAGE1);
@@ -548,11 +548,9 @@ class RaftHostTest {
         d1.start(E1);
         eventually(
                 "one of two leads", () -> l1.host.isLeader(LINEAGE1) || d1.host.isLeader(LINEAGE1));
-        assertThat(
-                        RaftHost.await(d1.host.readLinearizable(LINEAGE1))
-                                .resource(Resource.Type.CLIENT, "late"))
-                .as("committed by l1 and w1")
-                .isPresent();
+        eventually(
+                "d1 has what l1 and w1 committed",
+                () -> d1.state(LINEAGE1).resource(Resource.Type.CLIENT, "late").isPresent());
         write(d1, LINEAGE1, E1, new StateCommand.AuditNote("a", "goes on", ""));
 
         l1.kill();
@@ -833,11 +831,11 @@ class RaftHostTest {
         l1.fatal.clear();
         l1.start(E1);
         eventually("l1 leads again", () -> l1.host.isLeader(LINEAGE1));
-        ClusterState read = RaftHost.await(l1.host.readLinearizable(LINEAGE1));
+        write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "goes on", ""));
+        ClusterState read = l1.state(LINEAGE1);
         for (int i : acknowledged) {
             assertThat(read.resource(Resource.Type.CLIENT, "crit-" + i)).isPresent();
         }
-        write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "goes on", ""));
         assertThat(l1.fatal).isEmpty();
     }
 
