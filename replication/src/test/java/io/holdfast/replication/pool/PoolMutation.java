@@ -35,8 +35,8 @@ public enum PoolMutation {
     LETS_GO_WHO_STILL_WRITES(PoolSyncStatus.class, "areLeaversQuiet"),
     DROPS_WHAT_NOBODY_HAS_TAKEN(PoolMembership.Shared.class, "handedOver");
 
-    private final String type;
-    private final String method;
+    final String type;
+    final String method;
 
     PoolMutation(Class<?> type, String method) {
         this.type = type.getName();
@@ -47,7 +47,7 @@ public enum PoolMutation {
         return List.of();
     }
 
-    public static BitSet differing(Collection<PoolShareVerifier.Answer> answers) {
+    public static BitSet differingBuckets(Collection<PoolShareVerifier.Answer> answers) {
         return new BitSet();
     }
 
