@@ -13,6 +13,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import io.holdfast.transport.wire.RpcErrors;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -109,7 +110,15 @@ final class RequestTargets {
             return reason.filter(r ->
                             r == ErrorDetail.Code.UNAUTHORIZED || r == ErrorDetail.Code.REHEARSAL)
                             .isPresent()
-                    || isNotServed();
+                    || isNotServed()
+                    || isCut();
+        }
+
+        /** A port closes the connection of a role that it does not admit, possibly during a call. */
+        boolean isCut() {
+            return reason.isEmpty()
+                    && (status.getCode() == Status.Code.UNAVAILABLE
+                            || status.getCause() instanceof IOException);
         }
 
         boolean isNotServed() {
