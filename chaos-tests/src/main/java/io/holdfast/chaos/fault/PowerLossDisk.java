@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.Locale;
 
 /**
@@ -17,11 +18,13 @@ import java.util.Locale;
 public final class PowerLossDisk implements AutoCloseable {
     private final Path image;
     private final Path folder;
+    private final FileSystem type;
     private boolean mounted;
 
-    private PowerLossDisk(Path image, Path folder) {
+    private PowerLossDisk(Path image, Path folder, FileSystem type) {
         this.image = image;
         this.folder = folder;
+        this.type = type;
     }
 
     /** File systems that can be shut down. */
@@ -63,7 +66,7 @@ public final class PowerLossDisk implements AutoCloseable {
             case EXT4 -> SystemCommand.runChecked("mkfs.ext4", "-q", "-F", image.toString());
             case XFS -> SystemCommand.runChecked("mkfs.xfs", "-q", "-f", image.toString());
         }
-        PowerLossDisk disk = new PowerLossDisk(image, mountPoint);
+        PowerLossDisk disk = new PowerLossDisk(image, mountPoint, type);
         SystemCommand.Result result = disk.tryMount();
         if (!result.succeeded()) {
             throw new FaultUnavailable("loop mount of " + name + " failed: " + result.output());
@@ -84,15 +87,30 @@ public final class PowerLossDisk implements AutoCloseable {
     /** Remounts the disk after a power loss. The processes that used it must have exited. */
     public void restorePower() throws IOException {
         unmount();
+        replaceImageIfAttached();
         SystemCommand.Result result = tryMount();
         if (!result.succeeded()) {
             throw new IOException("cannot mount after the power loss: " + result.output());
         }
     }
 
+    /**
+     * A mount namespace that any process made meanwhile keeps the shut-down file system alive, and
+     * mounting the same file would return that one, with EIO for every call. A copy mounts afresh.
+     */
+    private void replaceImageIfAttached() throws IOException {
+        if (!SystemCommand.run("losetup", "--associated", image.toString()).output().isBlank()) {
+            String copy = image + ".copy";
+            SystemCommand.runChecked("cp", "--sparse=always", image.toString(), copy);
+            Files.move(Path.of(copy), image, StandardCopyOption.ATOMIC_MOVE);
+        }
+    }
+
     private SystemCommand.Result tryMount() throws IOException {
+        // XFS refuses a copy of a file system that is still mounted, unless UUIDs are ignored.
+        String options = type == FileSystem.XFS ? "loop,nouuid" : "loop";
         SystemCommand.Result result =
-                SystemCommand.run("mount", "-o", "loop", image.toString(), folder.toString());
+                SystemCommand.run("mount", "-o", options, image.toString(), folder.toString());
         mounted = result.succeeded();
         return result;
     }

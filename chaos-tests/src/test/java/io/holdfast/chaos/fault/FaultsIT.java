@@ -45,6 +45,33 @@ class FaultsIT {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void powerReturnsWhileAnotherMountNamespaceHoldsTheDisk(PowerLossDisk.FileSystem type)
+            throws Exception {
+        try (PowerLossDisk disk =
+                FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 320))) {
+            Path synced = disk.folder().resolve("synced");
+            try (FileChannel file = open(synced);
+                    FileChannel directory = FileChannel.open(disk.folder())) {
+                file.write(ByteBuffer.wrap(new byte[1000]));
+                file.force(true);
+                directory.force(true);
+            }
+            Process holder =
+                    new ProcessBuilder("unshare", "--mount", "sh", "-c", "echo && exec cat")
+                            .start();
+            try {
+                assertThat(holder.getInputStream().read()).isEqualTo('\n');
+                disk.cutPower();
+                disk.restorePower();
+                assertThat(Files.readAllBytes(synced)).hasSize(1000);
+            } finally {
+                holder.destroyForcibly().waitFor();
+            }
+        }
+    }
+
     private static FileChannel open(Path file) throws IOException {
         return FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     }
