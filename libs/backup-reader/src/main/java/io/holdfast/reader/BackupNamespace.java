@@ -5,6 +5,7 @@ import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Iterators;
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.tree.FileContent;
 import io.holdfast.agent.tree.TextNames;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.node.api.BackupLabel;
@@ -18,11 +19,13 @@ import java.time.format.DateTimeFormatter;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -35,6 +38,11 @@ public final class BackupNamespace {
     private static final String LATEST_LINK = "latest";
     private static final String LAST_CLEAN_LINK = "last-clean";
     private static final int MAX_CACHED_PATHS = 100_000;
+    private static final int MAX_WALKED_BACKUPS = 4;
+
+    /** Restarting a walk costs a round trip for each folder above a file, which a few scattered reads do not repay. */
+    private static final int MAX_MISSED_FILES = 16;
+
     private static final DateTimeFormatter TIME_FORMAT =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss'Z'", Locale.ROOT)
                     .withZone(ZoneOffset.UTC);
@@ -66,6 +74,12 @@ public final class BackupNamespace {
     /** Cached because the kernel looks up each name of a folder that it has just listed. */
     private final Cache<String, Item> pathCache =
             CacheBuilder.newBuilder().maximumSize(MAX_CACHED_PATHS).build();
+
+    /** The backups that are read ahead, least recently listed first. */
+    private final SequencedSet<PieceReader> walked = new LinkedHashSet<>();
+
+    /** How many more of the recent files were not read ahead than were. */
+    private int missedFiles;
 
     /** @param backups newest first */
     public BackupNamespace(List<PieceView> backups, Instant now, Opener opener) {
@@ -162,6 +176,7 @@ public final class BackupNamespace {
             return folder.items().keySet().iterator();
         }
         if (item instanceof Stored(PieceReader piece, ManifestEntry folder)) {
+            expectWalk(piece, folder);
             return Iterators.transform(
                     piece.iterator(folder),
                     entry -> {
@@ -171,5 +186,43 @@ public final class BackupNamespace {
                     });
         }
         return Collections.emptyIterator();
+    }
+
+    /** A program that lists a folder often goes on to its files and subfolders. */
+    private void expectWalk(PieceReader piece, ManifestEntry folder) {
+        if (!walked.remove(piece)) {
+            piece.expectWalkWithContent(folder);
+        }
+        walked.add(piece);
+        if (walked.size() > MAX_WALKED_BACKUPS) {
+            walked.removeFirst().endWalk();
+        }
+    }
+
+    /** Opens a file. Programs such as rsync read files long after listing them, so the walk may have to restart here. */
+    FileContent open(String path, Stored file) throws IOException {
+        if (!file.piece().missesReadAhead(file.entry())) {
+            missedFiles = Math.max(0, missedFiles - 1);
+        } else if (++missedFiles == MAX_MISSED_FILES) {
+            missedFiles = 0;
+            restartWalkAt(path, file);
+        } else if (lookup(parentPath(path)) instanceof Stored folder) {
+            file.piece().continueWalkAt(folder.entry());
+        }
+        return new FileContent(file.piece(), file.entry());
+    }
+
+    private static String parentPath(String path) {
+        return path.substring(0, path.lastIndexOf('/'));
+    }
+
+    private void restartWalkAt(String path, Stored item) throws IOException {
+        if (lookup(parentPath(path)) instanceof Stored parent) {
+            restartWalkAt(parentPath(path), parent);
+            var _ = item.piece().find(parent.entry(), item.entry().name());
+        } else {
+            walked.remove(item.piece());
+            expectWalk(item.piece(), item.entry());
+        }
     }
 }

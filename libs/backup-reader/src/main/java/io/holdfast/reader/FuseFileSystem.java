@@ -305,7 +305,7 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
                     FileContent content = contentByPath.getIfPresent(path);
                     if (content == null) {
                         Stored file = requireStored(path);
-                        content = new FileContent(file.piece(), file.entry());
+                        content = namespace.open(path, file);
                         if (file.entry().content().size() > 1 || file.entry().size() > count) {
                             contentByPath.put(path, content);
                         }

@@ -1,6 +1,7 @@
 package io.holdfast.reader;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.agent.piece.PieceReader;
@@ -8,6 +9,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.FileAttributes;
+import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestWriter;
 import io.holdfast.chunk.PieceHeader;
@@ -20,12 +22,15 @@ import io.holdfast.standard.Chunking;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 
-/** Builds pieces of real frames in memory, and counts the frames that are read. */
+/** Builds pieces of real frames in memory, and counts the calls and the frames that are read. */
 final class MemoryPiece {
     static final FileAttributes PLAIN =
             new FileAttributes(0644, 0, 0, "root", "root", new Timestamp(0, 0), 0, new TreeMap<>());
@@ -35,6 +40,8 @@ final class MemoryPiece {
 
     final Map<ChunkId, byte[]> frames = new HashMap<>();
     int reads;
+    int calls;
+    long bytes;
 
     private final SecureRandom random = new SecureRandom();
     private final ClientKeys keys =
@@ -69,7 +76,22 @@ final class MemoryPiece {
                 name.getBytes(UTF_8), PLAIN, manifest.writeDirectory(List.of(entries)));
     }
 
+    /** Opens a piece whose frames may be read in any order. */
     PieceReader open(ManifestEntry... entries) throws IOException {
+        return open(
+                seal(entries),
+                (ids, sink) -> {
+                    for (ChunkId id : ids) {
+                        reads++;
+                        if (!frames.containsKey(id)) {
+                            throw new StoreException.Missing("Chunk " + id + " is gone");
+                        }
+                        sink.accept(id, frames.get(id));
+                    }
+                });
+    }
+
+    PieceHeader seal(ManifestEntry... entries) throws IOException {
         CatalogRecord record =
                 new CatalogRecord(
                         UUID.randomUUID(),
@@ -96,17 +118,30 @@ final class MemoryPiece {
                                         ROOT,
                                         manifest.writeDirectory(List.of(entries)))),
                         keys);
-        FrameSource source =
-                (ids, sink) -> {
-                    for (ChunkId id : ids) {
-                        reads++;
-                        if (!frames.containsKey(id)) {
-                            throw new StoreException.Missing("Chunk " + id + " is gone");
-                        }
-                        sink.accept(id, frames.get(id));
-                    }
-                };
-        return PieceReader.open(
-                new ReadOnlyStorage(header, source), piece -> piece.open(keys), header.id());
+        return header;
+    }
+
+    PieceReader open(PieceHeader header, FrameSource session) throws IOException {
+        return PieceReader.open(session, piece -> piece.open(keys), header, () -> {});
+    }
+
+    /** Like a storage's session, it gives only the roots, and the children of what earlier calls have read. */
+    FrameSource session(PieceHeader... pieces) {
+        Set<ChunkId> readable = new HashSet<>();
+        Stream.of(pieces).forEach(piece -> readable.add(piece.root()));
+        return (ids, sink) -> {
+            calls++;
+            assertThat(ids).hasSizeBetween(1, 1024).allMatch(readable::contains);
+            for (ChunkId id : ids) {
+                reads++;
+                byte[] frame = frames.get(id);
+                if (frame == null) {
+                    throw new StoreException.Missing("Chunk " + id + " is gone");
+                }
+                bytes += frame.length;
+                readable.addAll(Frame.parse(frame, 0, frame.length).children());
+                sink.accept(id, frame);
+            }
+        };
     }
 }

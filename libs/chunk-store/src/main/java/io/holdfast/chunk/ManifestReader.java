@@ -192,19 +192,11 @@ public final class ManifestReader {
         return IntStream.range(0, read.children().size()).mapToObj(read.children()::get).toList();
     }
 
-    /** Returns the subfolder or part nodes directly below a directory node. Reads no other node. */
-    public List<Reference> folderNodes(Reference directory) throws IOException {
+    /** Returns the frames directly below a directory node, with the chunks of files up to a size. Reads no other node. */
+    public List<FolderChild> folderChildren(Reference directory, int maxFileBytes)
+            throws IOException {
         Read read = readNode(directory);
-        List<Reference> below = new ArrayList<>();
-        for (Part part : read.body().getDirectoryIndex().getPartsList()) {
-            below.add(read.children().get(part.getNode()));
-        }
-        for (Entry entry : read.body().getDirectory().getEntriesList()) {
-            if (entry.getType() == Entry.Type.DIRECTORY) {
-                decodeEntry(read, entry).subtree().ifPresent(below::add);
-            }
-        }
-        return below;
+        return FolderChild.of(read.body(), read.children(), maxFileBytes);
     }
 
     /**

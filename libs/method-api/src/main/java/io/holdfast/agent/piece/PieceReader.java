@@ -17,7 +17,6 @@ import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -34,14 +33,13 @@ public final class PieceReader implements AutoCloseable {
     private final Runnable checkCancelled;
     private final PieceHeader header;
     private final ManifestReader manifest;
-    private final ManifestPrefetcher prefetcher;
+    private @Nullable ReadAhead readAhead;
 
     private PieceReader(
             FrameSource storage, PieceHeader header, Reference root, Runnable checkCancelled) {
         this.checkCancelled = checkCancelled;
         this.storage = storage;
         this.root = root;
-        this.prefetcher = new ManifestPrefetcher(storage, decoder);
         this.header = header;
         this.manifest = new ManifestReader(this::readNode, HeapGuard.HEAP::require);
     }
@@ -171,21 +169,70 @@ public final class PieceReader implements AutoCloseable {
                         () -> new StoreException.Corrupt("a folder of the manifest has no node"));
     }
 
-    /**
-     * Prefetches the nodes of these folders, unless the first is already cached. Failures are deferred until a node is needed.
-     *
-     * @param recursive whether to prefetch their subfolders too
-     */
-    public synchronized void fetchAhead(Stream<ManifestEntry> folders, boolean recursive) {
-        Iterator<ManifestEntry> each = folders.iterator();
-        List<Reference> nodes = new ArrayList<>();
-        while (each.hasNext() && nodes.size() < ManifestPrefetcher.MAX_NODES_PER_READ) {
-            each.next().subtree().ifPresent(nodes::add);
-            if (nodes.size() == 1 && prefetcher.has(nodes.getFirst())) {
-                return;
+    /** Announces a walk of the folders below {@code top}, so that they are fetched in batches. Holds up to 20 MB. */
+    public void expectWalk(ManifestEntry top) {
+        setReadAhead(new ReadAhead(decoder, nodeOf(top), false));
+    }
+
+    /** Like {@link #expectWalk}, for a walk that may also read files, through {@link #frames}. */
+    public void expectWalkWithContent(ManifestEntry top) {
+        setReadAhead(new ReadAhead(decoder, nodeOf(top), true));
+    }
+
+    /** Announces a walk of the folders that differ between two pieces. Until it ends, only one thread may use them. */
+    public static void expectComparison(
+            PieceReader older,
+            @Nullable ManifestEntry before,
+            PieceReader newer,
+            @Nullable ManifestEntry after) {
+        List<ReadAhead.Wanted> top = new ArrayList<>(older.nodeOf(before));
+        top.addAll(newer.nodeOf(after));
+        ReadAhead shared = new ReadAhead(newer.decoder, top, false);
+        older.setReadAhead(shared);
+        newer.setReadAhead(shared);
+    }
+
+    /** Whether a file is small enough to be read ahead, and was not. */
+    public synchronized boolean missesReadAhead(ManifestEntry file) {
+        return file.size() <= ReadAhead.MAX_FILE_BYTES
+                && file.content().size() == 1
+                && (readAhead == null || !readAhead.has(wanted(file.content().getFirst())));
+    }
+
+    /** Moves the announced walk on to a folder that lies on its way, for a caller that already has its entries. */
+    public synchronized void continueWalkAt(ManifestEntry folder) throws IOException {
+        for (ReadAhead.Wanted node : nodeOf(folder)) {
+            if (readAhead != null && readAhead.expects(node)) {
+                var _ = readAhead.frame(node);
             }
         }
-        prefetcher.fetch(nodes, recursive);
+    }
+
+    /** Frees what was fetched for the announced walk. */
+    public void endWalk() {
+        setReadAhead(null);
+    }
+
+    private synchronized void setReadAhead(@Nullable ReadAhead next) {
+        readAhead = next;
+    }
+
+    private List<ReadAhead.Wanted> nodeOf(@Nullable ManifestEntry folder) {
+        return Stream.ofNullable(folder)
+                .flatMap(entry -> entry.subtree().stream())
+                .map(this::wanted)
+                .toList();
+    }
+
+    private ReadAhead.Wanted wanted(Reference frame) {
+        return new ReadAhead.Wanted(storage, frame);
+    }
+
+    /** How the {@code files} package of release 0.3 announces a walk. Its arguments are not needed. */
+    public synchronized void fetchAhead(Stream<ManifestEntry> folders, boolean recursive) {
+        if (readAhead == null) {
+            readAhead = new ReadAhead(decoder, List.of(), false);
+        }
     }
 
     /** The plain bytes of a chunk of a file. */
@@ -201,7 +248,17 @@ public final class PieceReader implements AutoCloseable {
     /** Fetches the frames of several chunks in one request, without verifying them. */
     public synchronized List<byte[]> frames(List<Reference> ids) throws IOException {
         List<byte[]> frames = new ArrayList<>();
-        storage.read(ids.stream().map(Reference::id).toList(), (_, frame) -> frames.add(frame));
+        for (Reference id : ids) {
+            if (readAhead == null || !readAhead.expects(wanted(id))) {
+                break;
+            }
+            frames.add(readAhead.frame(wanted(id)));
+        }
+        if (frames.size() < ids.size()) {
+            storage.read(
+                    ids.stream().skip(frames.size()).map(Reference::id).toList(),
+                    (_, frame) -> frames.add(frame));
+        }
         if (frames.size() != ids.size()) {
             throw new StoreException.Missing(
                     "the storage answered no chunk " + ids.get(frames.size()).id());
@@ -212,8 +269,8 @@ public final class PieceReader implements AutoCloseable {
     private synchronized FrameDecoder.Opened readNode(Reference id) throws IOException {
         checkCancelled.run();
         HeapGuard.HEAP.require(2L * Frame.MAX_PLAIN_BYTES);
-        FrameDecoder.Opened fetched = prefetcher.take(id);
-        return fetched != null ? fetched : decoder.open(id, readFrame(storage, id.id()));
+        return decoder.open(
+                id, readAhead == null ? readFrame(storage, id.id()) : readAhead.node(wanted(id)));
     }
 
     private static byte[] readFrame(FrameSource storage, ChunkId id) throws IOException {

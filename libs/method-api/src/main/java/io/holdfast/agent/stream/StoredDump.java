@@ -106,6 +106,7 @@ public final class StoredDump {
                             .map(steps -> steps.isEmpty() ? root : steps.getLast())
                             .filter(entry -> entry.type() == ManifestEntry.Type.DIRECTORY);
             if (folder.isPresent()) {
+                piece.expectWalkWithContent(folder.get());
                 return Optional.of(new StoredDump(piece, folder.get(), monitor, job, order));
             }
         }

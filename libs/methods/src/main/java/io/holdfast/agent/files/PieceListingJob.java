@@ -96,6 +96,9 @@ public final class PieceListingJob {
                                 .build());
                 return;
             }
+            if (recursive) {
+                piece.expectWalk(at);
+            }
             long closed = 0;
             Deque<Level> levels = new ArrayDeque<>();
             levels.push(new Level(name, piece.iterator(at), 0));

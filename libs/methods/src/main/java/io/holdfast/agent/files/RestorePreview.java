@@ -156,6 +156,7 @@ public final class RestorePreview {
         Deque<Folder> waiting = new ArrayDeque<>();
         SourceAncestorPaths ancestorPaths = SourceAncestorPaths.of(piece.header().record(), spec);
         long kilobytes = 0;
+        piece.expectWalk(top.entry());
         waiting.push(top);
         while (!waiting.isEmpty()) {
             Folder folder = waiting.pop();
@@ -213,7 +214,7 @@ public final class RestorePreview {
             } catch (IOException e) {
                 reportDamage(folder, e);
             }
-            below.forEach(waiting::push);
+            below.reversed().forEach(waiting::push);
         }
     }
 

@@ -186,19 +186,13 @@ final class RestoreTreeWriter {
 
     /** Walks depth first, with a folder's files before its subfolders unless there are very many of those. */
     private void restoreTree(CreatedFolder top) throws IOException {
+        piece.expectWalk(top.entry());
         Deque<Level> levels = new ArrayDeque<>();
         levels.push(advance(new Level(top)));
         while (!levels.isEmpty()) {
             context.checkRunning();
             Level level = levels.element();
             if (level.nextSubfolder < level.subfolders.size()) {
-                piece.fetchAhead(
-                        level
-                                .subfolders
-                                .subList(level.nextSubfolder, level.subfolders.size())
-                                .stream()
-                                .map(CreatedFolder::entry),
-                        include.includesEverything() || include.includes(level.folder.path()));
                 CreatedFolder next = level.subfolders.get(level.nextSubfolder++);
                 levels.push(advance(new Level(next)));
                 continue;

@@ -190,6 +190,7 @@ public final class RestoreVerifier {
         /** Uses an explicit stack, because a restored tree can be deep enough to overflow the thread's. */
         void compareFolder(ManifestEntry top, byte[] path) throws IOException {
             Deque<Open> open = new ArrayDeque<>();
+            piece.expectWalk(top);
             enter(top, path, 0, open);
             while (!open.isEmpty()) {
                 Open at = open.getFirst();

@@ -107,6 +107,7 @@ public final class TreeDiff {
             @Nullable ManifestEntry after,
             Sink sink)
             throws IOException {
+        PieceReader.expectComparison(older, before, newer, after);
         new TreeDiff(older, newer, sink, true).run(before, after);
     }
 
@@ -124,6 +125,7 @@ public final class TreeDiff {
             ManifestEntry after,
             Sink sink)
             throws IOException {
+        PieceReader.expectComparison(older, before, newer, after);
         new TreeDiff(older, newer, sink, false).run(before, after);
     }
 
@@ -133,12 +135,23 @@ public final class TreeDiff {
                 && older.header().chunking().equals(newer.header().chunking());
     }
 
-    /** Reports an entry and all below it as added. */
+    /** Reports an entry and all below it as added. The sink may read the files. */
     public static void walk(PieceReader piece, ManifestEntry top, Sink sink) throws IOException {
-        compare(piece, null, piece, top, sink);
+        piece.expectWalkWithContent(top);
+        new TreeDiff(piece, piece, sink, true).run(null, top);
     }
 
     private void run(@Nullable ManifestEntry before, @Nullable ManifestEntry after)
+            throws IOException {
+        try {
+            visitAll(before, after);
+        } finally {
+            older.endWalk();
+            newer.endWalk();
+        }
+    }
+
+    private void visitAll(@Nullable ManifestEntry before, @Nullable ManifestEntry after)
             throws IOException {
         visit(ROOT_PATH, before, after);
         while (!levels.isEmpty()) {
@@ -182,6 +195,7 @@ public final class TreeDiff {
         if (!subtree(oldEntry).equals(subtree(newEntry))) {
             try {
                 levels.push(Level.of(path, entries(older, oldEntry), entries(newer, newEntry)));
+                levels.element().skipShared().run();
             } catch (IOException e) {
                 reportDamage(path, e);
             }

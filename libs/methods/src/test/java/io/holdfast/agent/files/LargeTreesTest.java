@@ -139,6 +139,34 @@ class LargeTreesTest {
     }
 
     @Test
+    void aRestoreItsPreviewItsCheckAndAListingMakeNoCallForEachFolder() throws Exception {
+        for (int i = 0; i < 729; i++) {
+            String path = String.join("/", Integer.toString(729 + i, 3).split(""));
+            Files.writeString(Files.createDirectories(source.resolve(path)).resolve("f"), "" + i);
+        }
+        ChunkId piece = jobs.backup(source, true, BackupJob.Hook.NONE).pieceHeader();
+        Path target = dir.resolve("target");
+        AtomicInteger calls = new AtomicInteger();
+        jobs.storage.beforeRead = calls::incrementAndGet;
+
+        assertThat(jobs.preview(piece, target, Overwrite.REFUSE).errors()).isZero();
+        assertThat(calls.getAndSet(0)).as("preview").isLessThan(30);
+
+        assertThat(jobs.restore(piece, target, false).files()).isEqualTo(729);
+        assertThat(calls.getAndSet(0)).as("restore").isLessThan(100);
+
+        List<Object> found = new ArrayList<>();
+        new RestoreVerifier(jobs.keys, jobs.storage, jobs.monitor, found::add).run(piece, target);
+        assertThat(found).isEmpty();
+        assertThat(calls.getAndSet(0)).as("check").isLessThan(30);
+
+        new PieceListingJob(header -> header.open(jobs.keys), jobs.storage, found::add)
+                .run(piece, "", true);
+        assertThat(found).hasSize(729 + 1093);
+        assertThat(calls.get()).as("listing").isLessThan(30);
+    }
+
+    @Test
     void aChangeInAHugeFolderCostsNoMoreThanItsSlices() throws Exception {
         fillOneFolder();
         ChunkId first = jobs.backup(source, true, small).root();
