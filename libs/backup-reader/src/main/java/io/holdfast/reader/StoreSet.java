@@ -3,6 +3,7 @@ package io.holdfast.reader;
 import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.ReadPlanner;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.folder.BucketSettingsFile;
 import io.holdfast.chunk.folder.LegacyStoreDetector;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -88,9 +90,24 @@ public final class StoreSet implements FrameSource, Closeable {
 
     @Override
     public void read(List<ChunkId> ids, FrameSink sink) throws IOException {
-        for (ChunkId id : ids) {
-            sink.accept(id, read(id));
+        ReadPlanner planner = new ReadPlanner(this::planReads);
+        for (int i = 0; i < ids.size(); i++) {
+            planner.beforeRead(ids.subList(i, ids.size()));
+            sink.accept(ids.get(i), read(ids.get(i)));
         }
+    }
+
+    /** A frame that several stores have is planned only in the first, where it is read. */
+    private int planReads(Collection<ChunkId> ids) {
+        int covered = ids.size();
+        Collection<ChunkId> rest = ids;
+        for (int i = 0; i < readers.size() && !bucketReaders.isEmpty(); i++) {
+            StoreReader reader = readers.get(i);
+            int planned = reader.planReads(rest);
+            covered = planned < rest.size() ? Math.min(covered, planned) : covered;
+            rest = rest.stream().filter(id -> !reader.holds(id)).toList();
+        }
+        return covered;
     }
 
     /** A disk error counts as damage to this frame only. An unreachable bucket is not damage, and aborts the read. */

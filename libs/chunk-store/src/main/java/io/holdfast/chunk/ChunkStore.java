@@ -2,6 +2,7 @@ package io.holdfast.chunk;
 
 import java.io.IOException;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -81,6 +82,16 @@ public interface ChunkStore extends AutoCloseable {
      * @throws StoreException.Corrupt when its bytes have another id
      */
     byte[] read(ChunkId id) throws IOException;
+
+    /**
+     * Announces that these frames will be read in this order, so that a store in a bucket can fetch the first ones together.
+     * Does not wait for them. See {@link ReadPlanner}.
+     *
+     * @return how many of the leading frames need no further announcement
+     */
+    default int planReads(Collection<ChunkId> ids) {
+        return ids.size();
+    }
 
     /** True when the store holds this id durably; pins nothing. */
     boolean holds(ChunkId id) throws IOException;

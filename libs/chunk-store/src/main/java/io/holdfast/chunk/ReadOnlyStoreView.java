@@ -4,6 +4,7 @@ import io.holdfast.chunk.ChunkStore.TailEntry;
 import io.holdfast.chunk.ChunkStore.Usage;
 import java.io.IOException;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
 
@@ -118,6 +119,11 @@ public final class ReadOnlyStoreView implements ChunkStore {
     @Override
     public PoolMembership poolMembership() {
         return store.poolMembership();
+    }
+
+    @Override
+    public int planReads(Collection<ChunkId> ids) {
+        return store.planReads(ids);
     }
 
     @Override

@@ -6,16 +6,20 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 
 /**
- * A 48 MiB in-memory cache of object ranges. A small frame costs one small request; sequential reads trigger read-ahead with a few
- * large parallel requests. Requests run on their own threads, so interrupting a reader cancels none. Thread-safe.
+ * A 48 MiB in-memory cache of object ranges. A small frame costs one small request; a reader that knows what it needs makes a
+ * {@link Plan}, and sequential reads trigger read-ahead. Requests run on their own threads, so interrupting a reader cancels none. Thread-safe.
  */
 final class BucketCache {
     /** The request size for sequential reads. */
@@ -29,12 +33,71 @@ final class BucketCache {
     private static final int MAX_BLOCKS = 192;
     private static final int MAX_READ_AHEAD_REQUESTS = 6;
 
+    /** The most blocks that one reader plans ahead: 16 MiB. */
+    private static final int MAX_BLOCKS_PER_PLAN = 64;
+
+    /** For all plans together. Leaves room for other reads. */
+    private static final int MAX_UNREAD_BLOCKS = MAX_BLOCKS * 3 / 4;
+
     private record Block(ObjectVersion object, long number) {}
 
     private final PackLocationMapStore.Work<Bucket> bucket;
     private final Semaphore readAheadPermits = new Semaphore(MAX_READ_AHEAD_REQUESTS);
     private final Map<Block, CompletableFuture<byte[]>> blocks =
             new LinkedHashMap<>(16, 0.75f, true);
+
+    /** The cached blocks that a {@link Plan} has named, and those of them that nobody has read yet. */
+    private final Set<Block> planned = new HashSet<>();
+
+    private final Set<Block> unread = new HashSet<>();
+
+    /** Collects the ranges that a reader will need, and requests adjacent ones together, all at once. For one thread. */
+    final class Plan {
+        private final Map<ObjectVersion, SortedSet<Long>> numbersByObject = new LinkedHashMap<>();
+        private int blockCount;
+        private int uncachedCount;
+
+        boolean isFull() {
+            synchronized (BucketCache.this) {
+                return blockCount >= MAX_BLOCKS_PER_PLAN
+                        || unread.size() + uncachedCount >= MAX_UNREAD_BLOCKS;
+            }
+        }
+
+        void add(ObjectVersion object, long offset, long length) {
+            SortedSet<Long> numbers = numbersByObject.computeIfAbsent(object, _ -> new TreeSet<>());
+            synchronized (BucketCache.this) {
+                for (long n = offset / BLOCK_BYTES; n * BLOCK_BYTES < offset + length; n++) {
+                    if (numbers.add(n)) {
+                        blockCount++;
+                        uncachedCount += isCached(object, n) ? 0 : 1;
+                    }
+                }
+            }
+        }
+
+        void start() {
+            synchronized (BucketCache.this) {
+                numbersByObject.forEach(this::request);
+                evict();
+            }
+        }
+
+        private void request(ObjectVersion object, SortedSet<Long> numbers) {
+            long first = -1;
+            for (long number : numbers) {
+                Block block = new Block(object, number);
+                planned.add(block);
+                if (!isCached(object, number)) {
+                    unread.add(block);
+                }
+                first = numbers.contains(number - 1) ? first : number;
+                if (!numbers.contains(number + 1)) {
+                    var _ = requestBlocks(object, first, number + 1);
+                }
+            }
+        }
+    }
 
     BucketCache(PackLocationMapStore.Work<Bucket> bucket) {
         this.bucket = bucket;
@@ -75,8 +138,15 @@ final class BucketCache {
     private synchronized List<CompletableFuture<byte[]>> requestWithReadAhead(
             ObjectVersion object, long objectBytes, long first, long end, boolean readAhead) {
         long all = Math.ceilDiv(objectBytes, BLOCK_BYTES);
+        for (long number = first; number < end; number++) {
+            unread.remove(new Block(object, number));
+        }
+        // A plan knows what comes next, which is often not the rest of the pack.
         boolean sequential =
-                readAhead && isCached(object, first - 1) && isCached(object, first - 2);
+                readAhead
+                        && !planned.contains(new Block(object, first))
+                        && isCached(object, first - 1)
+                        && isCached(object, first - 2);
         long spanEnd = Math.min(all, Math.ceilDiv(end, BLOCKS_PER_SPAN) * BLOCKS_PER_SPAN);
         List<CompletableFuture<byte[]>> wanted =
                 requestBlocks(object, first, sequential ? Math.max(end, spanEnd) : end);
@@ -89,10 +159,25 @@ final class BucketCache {
                                 .whenComplete((_, _) -> readAheadPermits.release());
             }
         }
-        while (blocks.size() > MAX_BLOCKS) {
-            blocks.remove(blocks.keySet().iterator().next());
-        }
+        evict();
         return wanted.subList(0, (int) (end - first));
+    }
+
+    /** Spares what a plan has yet to read. An abandoned plan ends with the {@link #clear} of the next pack check. */
+    private void evict() {
+        if (blocks.size() > MAX_BLOCKS) {
+            blocks.keySet().stream()
+                    .filter(block -> !unread.contains(block))
+                    .limit(blocks.size() - MAX_BLOCKS)
+                    .toList()
+                    .forEach(this::forget);
+        }
+    }
+
+    private void forget(Block block) {
+        blocks.remove(block);
+        planned.remove(block);
+        unread.remove(block);
     }
 
     private boolean isCached(ObjectVersion object, long number) {
@@ -139,7 +224,7 @@ final class BucketCache {
         } catch (IOException | RuntimeException | Error e) {
             synchronized (this) {
                 for (int i = 0; i < run.size(); i++) {
-                    blocks.remove(new Block(object, first + i));
+                    forget(new Block(object, first + i));
                 }
             }
             run.forEach(block -> block.completeExceptionally(e));
@@ -156,5 +241,7 @@ final class BucketCache {
 
     synchronized void clear() {
         blocks.clear();
+        planned.clear();
+        unread.clear();
     }
 }

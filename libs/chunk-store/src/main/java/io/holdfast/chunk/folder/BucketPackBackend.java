@@ -1,5 +1,6 @@
 package io.holdfast.chunk.folder;
 
+import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.bucket.Bucket;
@@ -12,6 +13,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -199,6 +201,45 @@ final class BucketPackBackend implements PackBackend {
             return Frame.id(frame).equals(at.id());
         } catch (IOException e) {
             return false;
+        }
+    }
+
+    /** Manifest nodes are left out: the disk usually has them. */
+    @Override
+    public int planReads(Collection<ChunkId> ids, ChunkIndex index) {
+        BucketCache.Plan plan = cache.new Plan();
+        PackLocationMap map = null;
+        int covered = 0;
+        try {
+            for (ChunkId id : ids) {
+                if (plan.isFull()) {
+                    break;
+                }
+                ChunkIndex.Located at = index.locate(id);
+                if (at != null && at.kind() == FrameKind.DATA && !at.damaged()) {
+                    map = map != null && map.pack == at.pack() ? map : locationMaps.get(at.pack());
+                    addToPlan(plan, map, at);
+                }
+                covered++;
+            }
+        } catch (IOException e) {
+            // The read of that frame reports the unreadable map.
+        }
+        plan.start();
+        return covered;
+    }
+
+    private static void addToPlan(
+            BucketCache.Plan plan, PackLocationMap map, ChunkIndex.Located at) {
+        long from = at.offset() - PackFormat.RECORD_HEADER_BYTES;
+        int length = PackFormat.RECORD_HEADER_BYTES + at.frameBytes();
+        if (!isLocal(map, from, length)) {
+            for (ByteRange part : map.liveRanges.within(from, from + length)) {
+                plan.add(
+                        map.dataObject,
+                        map.storedRanges.toObjectOffset(part.from()),
+                        part.to() - part.from());
+            }
         }
     }
 

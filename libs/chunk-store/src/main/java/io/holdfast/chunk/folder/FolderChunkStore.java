@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -463,6 +464,11 @@ public final class FolderChunkStore implements CollectableStore {
     @Override
     public byte[] read(ChunkId id) throws IOException {
         return reader.read(id);
+    }
+
+    @Override
+    public int planReads(Collection<ChunkId> ids) {
+        return backend.planReads(ids, index);
     }
 
     @Override

@@ -1,10 +1,12 @@
 package io.holdfast.chunk.folder;
 
+import io.holdfast.chunk.ChunkId;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
 
@@ -63,6 +65,11 @@ interface PackBackend extends Closeable {
     default void read(ChunkIndex.Located at, byte[] record, byte[] frame) throws IOException {
         read(at.pack(), at.offset() - record.length, record);
         read(at.pack(), at.offset(), frame);
+    }
+
+    /** As {@link io.holdfast.chunk.ChunkStore#planReads}, for the frames that {@code index} has. */
+    default int planReads(Collection<ChunkId> ids, ChunkIndex index) {
+        return ids.size();
     }
 
     /** Whether reading the frame may need a bucket request. */

@@ -13,6 +13,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.SortedMap;
@@ -22,7 +23,7 @@ import java.util.function.IntConsumer;
 /**
  * Reads a store's frames without locking or modifying it, so the store may be running or mounted read-only. Sees the frames present
  * at its creation; those swept later read as damaged. Uses the store's index runs; each frame outside them takes 55 bytes of heap.
- * Only {@link #read} is thread-safe.
+ * Only {@link #read}, {@link #holds} and {@link #planReads} are thread-safe.
  */
 public final class StoreReader implements Closeable {
     /** One pack short of a power of two, so that the last pack does not double a heap table's capacity. */
@@ -96,6 +97,15 @@ public final class StoreReader implements Closeable {
                     "Chunk " + id + " in " + backend.packName(at.pack()) + " is damaged");
         }
         return frame;
+    }
+
+    public boolean holds(ChunkId id) {
+        return index.locate(id) != null;
+    }
+
+    /** As {@link io.holdfast.chunk.ChunkStore#planReads}. */
+    public int planReads(Collection<ChunkId> ids) {
+        return backend.planReads(ids, index);
     }
 
     /**

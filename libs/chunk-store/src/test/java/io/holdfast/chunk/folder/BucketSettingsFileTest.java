@@ -7,8 +7,10 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ChunkStore.TailEntry;
 import io.holdfast.chunk.EndedJobPieces;
+import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.ReadPlanner;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Samples;
 import io.holdfast.chunk.StoreException;
@@ -729,6 +731,44 @@ class BucketSettingsFileTest {
         try (FolderChunkStore again = open(other)) {
             assertWhole(again, first);
         }
+    }
+
+    @Test
+    void plannedReadsInAnyOrderMakeFewRequestsAndFetchEachByteOnce() throws Exception {
+        packBytes = 32 << 20;
+        reopen();
+        List<ChunkId> ids = new ArrayList<>();
+        try (ChunkSealer sealer = Samples.sealer()) {
+            for (int i = 0; i < 2000; i++) {
+                byte[] frame = Samples.dataFrame(sealer, i, 50_000);
+                store.append(Samples.SESSION, frame, 0, frame.length);
+                ids.addFirst(Frame.id(frame));
+            }
+        }
+        store.sync();
+        flush();
+        Bucket.Traffic before = bucket.traffic();
+        ReadPlanner planner = new ReadPlanner(store::planReads);
+        for (int i = 0; i < ids.size(); i++) {
+            planner.beforeRead(ids.subList(i, ids.size()));
+            assertThat(Frame.id(store.read(ids.get(i)))).isEqualTo(ids.get(i));
+        }
+        assertThat(requests() - before.requests())
+                .isLessThan(2 * storedBytes() / BucketCache.SPAN_BYTES);
+        assertThat(bucket.traffic().bytesRead() - before.bytesRead()).isEqualTo(storedBytes());
+    }
+
+    @Test
+    void aPlanThatTheBucketFailsLeavesNoTrace() throws Exception {
+        put(first);
+        flush();
+        bucket.fails = _ -> true;
+        List<ChunkId> ids = first.stream().map(Frame::id).toList();
+        assertThat(store.planReads(ids)).isEqualTo(ids.size());
+        assertThatThrownBy(() -> store.read(ids.getFirst()))
+                .isInstanceOf(StoreException.Failed.class);
+        bucket.fails = _ -> false;
+        assertWhole(store, first);
     }
 
     @Test

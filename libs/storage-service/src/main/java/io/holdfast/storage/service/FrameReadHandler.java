@@ -9,6 +9,8 @@ import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.ReadReply;
 import io.holdfast.agent.proto.v1.ReadRequest;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.ReadPlanner;
 import io.holdfast.storage.service.ClientBudget.Kind;
 import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.tls.PeerIdentity;
@@ -42,6 +44,7 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
     private final RequestTimeThrottle throttle;
     private final PeerIdentity peer;
     private final ServerCallStreamObserver<ReadReply> replies;
+    private final ReadPlanner planner;
     private final ArrayDeque<ChunkId> pendingIds = new ArrayDeque<>();
     private StorageSessionRegistry.@Nullable Use sessionUse;
     private boolean halfClosed;
@@ -51,11 +54,13 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
     private boolean holdsStreamSlot;
 
     FrameReadHandler(
+            ChunkStore store,
             RequestContextCheck contextCheck,
             StorageSessionRegistry sessions,
             RequestTimeThrottle throttle,
             PeerIdentity peer,
             ServerCallStreamObserver<ReadReply> replies) {
+        this.planner = new ReadPlanner(store::planReads);
         this.contextCheck = contextCheck;
         this.sessions = sessions;
         this.budget = sessions.budgets.of(peer);
@@ -183,6 +188,9 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
                     session.id); // nobody would release what a read pins
         }
         session.store.prefetch(pendingIds);
+        if (session.purpose != Purpose.BACKUP && !session.ticket.getNamesOnly()) {
+            planner.beforeRead(pendingIds);
+        }
         return session.store.read(pendingIds.remove());
     }
 

@@ -378,6 +378,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         @Override
         public StreamObserver<ReadRequest> read(StreamObserver<ReadReply> replies) {
             return new FrameReadHandler(
+                    store,
                     contextCheck,
                     sessions,
                     throttle,
