@@ -12,11 +12,13 @@ import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageSession;
 import io.holdfast.storage.client.StorageTarget;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import org.slf4j.Logger;
@@ -74,6 +76,9 @@ final class FrameSender implements PriorityShipper.PeerLink {
     private final Connection connection;
     private LogPosition nextPosition;
     private long lastSequence;
+    private final Queue<Sent> inFlight = new ArrayDeque<>();
+
+    private record Sent(long sequence, int bytes) {}
 
     FrameSender(
             ChunkStore localStore,
@@ -185,10 +190,23 @@ final class FrameSender implements PriorityShipper.PeerLink {
         return spaceBudgets.tryReserve(sender, bytes);
     }
 
+    /** Waiting for the frames in flight leaves a long link idle, so it is done only when the exact figure matters. */
     private void refreshPeerSpace() throws IOException {
         if (spaceBudgets.isStale()) {
-            awaitDurable();
-            spaceBudgets.update(client.status());
+            forgetDurable();
+            long bytes = inFlight.stream().mapToLong(Sent::bytes).sum();
+            spaceBudgets.update(client.status(), inFlight.size(), bytes);
+            if (!inFlight.isEmpty() && spaceBudgets.isScarce()) {
+                awaitDurable();
+                spaceBudgets.update(client.status());
+            }
+        }
+    }
+
+    private void forgetDurable() {
+        long durable = connection.putStream().durableSequence();
+        while (!inFlight.isEmpty() && inFlight.element().sequence() <= durable) {
+            inFlight.remove();
         }
     }
 
@@ -208,6 +226,8 @@ final class FrameSender implements PriorityShipper.PeerLink {
     public void put(byte[] frame) throws IOException {
         connection.awaitRateLimit(frame.length);
         lastSequence = connection.putStream().put(frame);
+        inFlight.add(new Sent(lastSequence, frame.length));
+        forgetDurable();
         tracker.recordSent(frame.length);
     }
 

@@ -63,12 +63,28 @@ final class PeerSpaceBudgets {
 
     /** Records the peer's status, which must have been queried with no frames in flight. */
     void update(StoreStatus peer) {
+        update(peer, 0, 0);
+    }
+
+    /** Records the peer's status, less what was in flight when it was queried. Some of that may count twice, until the next one. */
+    void update(StoreStatus peer, long framesInFlight, long bytesInFlight) {
         hasStatus = true;
         statusAtNanos = nanoClock.getAsLong();
         memberCount = peer.members();
-        diskSpace = new FreeSpace(peer.roomBytes() / memberCount, peer.diskBytes() / memberCount);
+        diskSpace =
+                new FreeSpace(
+                        Math.max(0, peer.roomBytes() / memberCount - bytesInFlight),
+                        peer.diskBytes() / memberCount);
         indexSpace =
-                FreeSpace.ofIndex(peer.frames() / memberCount, peer.freeFrames() / memberCount);
+                FreeSpace.ofIndex(
+                        peer.frames() / memberCount + framesInFlight,
+                        Math.max(0, peer.freeFrames() / memberCount - framesInFlight));
+    }
+
+    /** Whether the backlog reaches into the last tenth of the peer's disk, or its index is that full. */
+    boolean isScarce() {
+        return diskSpace.inLastTenth(backlogBytes / memberCount + 1) > 0
+                || indexSpace.inLastTenth(1) > 0;
     }
 
     /** Reserves space for a frame of a client or of {@link #LOG_ORDER}. Returns false if the frame must wait. */

@@ -247,6 +247,38 @@ class FrameShipperTest {
         assertThat(status.lastError()).isEmpty();
     }
 
+    @Test
+    void askingForThePeersSpaceDoesNotWaitForTheFramesInFlight() throws Exception {
+        options =
+                new ShipOptions(
+                        16,
+                        1 << 20,
+                        options.pollInterval(),
+                        options.heartbeat(),
+                        options.callTimeout(),
+                        options.initialBackoff(),
+                        options.maxBackoff(),
+                        Duration.ofNanos(1), // the space is asked for before each frame
+                        Duration.ofMinutes(5));
+        CountDownLatch disk = new CountDownLatch(1);
+        AtomicInteger appended = new AtomicInteger();
+        answersInItsPlace(
+                watched(call -> {
+                    appended.addAndGet(call.equals("append") ? 1 : 0);
+                    if (call.equals("sync")) {
+                        disk.await();
+                    }
+                }));
+        ChunkId header = commit(local, TestFrames.piece(1, 10, 40_000));
+        var _ = shipper(local).start();
+        try {
+            await("ten frames, of which none is durable", () -> appended.get() >= 10);
+        } finally {
+            disk.countDown();
+        }
+        await("the piece", () -> peer.holds(header));
+    }
+
     /** Whoever fills the memory beside the heap for a moment must not end replication for good. */
     @Test
     void goesOnWhenThereIsMemoryAgain() throws Exception {
