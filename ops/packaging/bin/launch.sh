@@ -19,6 +19,18 @@ launch() {
     esac
     # Java tells a full disk from a bad sector only by the C library's message. Unlike LC_MESSAGES, this overrides LC_ALL.
     export LANGUAGE=C
+    # Beyond what the options are written for, an agent's heap and a server's threads follow the cores. See AgentConfig.
+    scaled=
+    case $kind in agent | server)
+        cores=$(nproc 2>/dev/null || echo 1)
+        if [ "$kind" = agent ] && [ "$cores" -gt 4 ]; then
+            [ "$cores" -le 16 ] || cores=16
+            scaled="-XX:ErgoHeapSizeLimit=$((64 * cores))m -XX:MaxNewSize=$((9 * cores))m"
+        elif [ "$cores" -gt 16 ]; then
+            scaled=-Djdk.virtualThreadScheduler.parallelism=$cores
+        fi
+        ;;
+    esac
     set -f
     # No machine code in a cache: it would be that of the processor that made the package.
     # Native libraries lie unpacked: /tmp may be noexec.
@@ -26,5 +38,5 @@ launch() {
     exec "$home/runtime/bin/java" -Xlog:disable "@$home/lib/$kind.options" "-Dholdfast.home=$home" \
         -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching ${cache:+"-XX:AOTCache=$cache"} \
         "-Djava.library.path=$home/lib/native" "-Dorg.sqlite.lib.path=$home/lib/native" \
-        ${HOLDFAST_JAVA_OPTS:-} -cp "$classpath${more:+:$more}" "$@"
+        $scaled ${HOLDFAST_JAVA_OPTS:-} -cp "$classpath${more:+:$more}" "$@"
 }

@@ -55,6 +55,11 @@ public record AgentConfig(
     public static final String LOOPBACK = "127.0.0.1";
 
     private static final int MAX_BYTES = 1 << 16;
+    private static final int MAX_WORKERS = 16;
+
+    /** A worker holds about 20 MB in each of two jobs. The launcher gives 64 MiB, of which the collector keeps some for itself. */
+    private static final long HEAP_BYTES_PER_WORKER = 60 << 20;
+
     private static final Set<String> KEYS =
             Set.of("listen", "dataDir", "identityDir", "clusterId", "workers", "servers");
 
@@ -115,9 +120,14 @@ public record AgentConfig(
                 + "\n";
     }
 
-    /** Returns the default number of threads per job: the processor count, clamped to 2 to 4. */
+    /** Returns the default number of threads per job: one for each processor, as far as the heap allows, and at least two. */
     public static int defaultWorkers() {
-        return Math.clamp(Runtime.getRuntime().availableProcessors(), 2, 4);
+        return defaultWorkers(
+                Runtime.getRuntime().availableProcessors(), Runtime.getRuntime().maxMemory());
+    }
+
+    static int defaultWorkers(int processors, long heapBytes) {
+        return Math.clamp(Math.min(processors, heapBytes / HEAP_BYTES_PER_WORKER), 2, MAX_WORKERS);
     }
 
     /**
@@ -247,8 +257,8 @@ public record AgentConfig(
 
     private static int threadCount(JsonView value) {
         int count = value.intValue();
-        if (count < 1 || count > 16) {
-            throw value.refuse("1 to 16 threads");
+        if (count < 1 || count > MAX_WORKERS) {
+            throw value.refuse("1 to " + MAX_WORKERS + " threads");
         }
         return count;
     }

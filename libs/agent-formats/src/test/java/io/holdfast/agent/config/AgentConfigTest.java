@@ -46,7 +46,7 @@ class AgentConfigTest {
                         dir,
                         "x");
         assertThat(config.clusterId()).isEmpty();
-        assertThat(config.workers()).isBetween(2, 4);
+        assertThat(config.workers()).isEqualTo(AgentConfig.defaultWorkers());
     }
 
     @Test
@@ -135,5 +135,15 @@ class AgentConfigTest {
             Path file = Files.writeString(dir.resolve("agent.json"), "\uFEFF" + WHOLE, charset);
             assertThat(AgentConfig.load(file)).isEqualTo(AgentConfig.parse(WHOLE, dir, "x"));
         }
+    }
+
+    @Test
+    void workersFollowTheProcessorsAndTheHeap() {
+        assertThat(AgentConfig.defaultWorkers(1, 247L << 20)).isEqualTo(2);
+        assertThat(AgentConfig.defaultWorkers(3, 247L << 20)).isEqualTo(3);
+        assertThat(AgentConfig.defaultWorkers(12, 247L << 20)).isEqualTo(4);
+        assertThat(AgentConfig.defaultWorkers(12, 741L << 20)).isEqualTo(12);
+        assertThat(AgentConfig.defaultWorkers(64, 988L << 20)).isEqualTo(16);
+        assertThat(AgentConfig.defaultWorkers(64, 8L << 30)).isEqualTo(16);
     }
 }
