@@ -1,5 +1,6 @@
 package io.holdfast.agent.service;
 
+import io.grpc.Channel;
 import io.holdfast.agent.child.ChildProcessJobRunner;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.MethodRegistry;
@@ -34,6 +35,7 @@ import io.holdfast.standard.WalSource;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageTarget;
 import io.holdfast.transport.auth.JobTickets;
+import io.holdfast.transport.tls.MultiConnectionChannel;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
@@ -303,8 +305,12 @@ final class JobTaskFactory {
     }
 
     private StorageClient storageClient(Endpoint storage, String id, Epoch epoch) {
+        Channel channel = options.storageChannels().apply(storage, id);
+        if (channel instanceof MultiConnectionChannel connections) {
+            connections.forgetFailures(); // of an earlier job
+        }
         return new StorageClient(
-                options.storageChannels().apply(storage, id),
+                channel,
                 WireCodec.contexts(options.identity().cluster(), () -> epoch),
                 StorageClient.Options.DEFAULT);
     }

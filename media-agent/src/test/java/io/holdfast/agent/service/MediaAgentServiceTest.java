@@ -23,15 +23,19 @@ import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.common.Waits;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
+import io.holdfast.storage.service.StorageService;
+import io.holdfast.transport.tls.GrpcServerHost;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -236,6 +240,30 @@ class MediaAgentServiceTest {
                 .startsWith("Storage 127.0.0.1:" + closed + " does not answer.")
                 .contains("run the job again")
                 .doesNotContain("UNAVAILABLE");
+    }
+
+    @Test
+    void theFirstJobAfterAStorageHasReturnedSucceeds() throws Exception {
+        InetSocketAddress address = new InetSocketAddress("127.0.0.1", fixture.storageHost.port());
+        List<JobOrder> orders =
+                Stream.generate(() -> fixture.backupOrder(source, "full").build())
+                        .limit(7)
+                        .toList();
+        fixture.storageHost.abort();
+        // Each failure lengthens gRPC's pause before its next attempt.
+        for (JobOrder order : orders.subList(0, 6)) {
+            assertThat(fixture.run(order).outcome.getState()).isEqualTo(Outcome.State.FAILED);
+        }
+        try (GrpcServerHost _ =
+                GrpcServerHost.builder(fixture.storageTls)
+                        .listen(address)
+                        .service(fixture.storage, StorageService.ROLES)
+                        .start()) {
+            Outcome outcome = fixture.run(orders.getLast()).outcome;
+            assertThat(outcome.getState())
+                    .as(outcome.getMessage())
+                    .isEqualTo(Outcome.State.COMPLETED);
+        }
     }
 
     @Test

@@ -45,6 +45,16 @@ public final class MultiConnectionChannel extends ManagedChannel {
         return List.copyOf(connections.values());
     }
 
+    /**
+     * Lets the next call try to connect. After a failed attempt, gRPC fails all calls at once until it has reconnected, even if the
+     * peer is back.
+     */
+    public void forgetFailures() {
+        all().stream()
+                .filter(one -> one.getState(false) == ConnectivityState.TRANSIENT_FAILURE)
+                .forEach(ManagedChannel::enterIdle);
+    }
+
     @Override
     public String authority() {
         return first.authority();
