@@ -2,6 +2,7 @@ package io.holdfast.reader;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.collect.Lists;
 import io.holdfast.agent.piece.FrameSource;
@@ -9,8 +10,11 @@ import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.tree.ChangeCounter;
 import io.holdfast.agent.tree.FileContent;
 import io.holdfast.agent.tree.TreeDiff;
+import io.holdfast.chunk.FolderOutline;
+import io.holdfast.chunk.FrameDecoder;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.Reference;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Instant;
@@ -19,8 +23,8 @@ import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Random;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -32,8 +36,8 @@ class RoundTripsTest {
     private final MemoryPiece memory = new MemoryPiece();
 
     /** One file in each of {@code width ^ depth} folders. */
-    private static SortedMap<String, String> tree(int width, int depth) {
-        SortedMap<String, String> files = new TreeMap<>();
+    private static NavigableMap<String, String> tree(int width, int depth) {
+        NavigableMap<String, String> files = new TreeMap<>();
         for (int n = 0; n < Math.pow(width, depth); n++) {
             StringBuilder path = new StringBuilder("f");
             for (int level = 0, rest = n; level < depth; level++, rest /= width) {
@@ -44,9 +48,9 @@ class RoundTripsTest {
         return files;
     }
 
-    private ManifestEntry[] entries(SortedMap<String, String> files) throws IOException {
-        SortedMap<String, ManifestEntry> entries = new TreeMap<>();
-        SortedMap<String, SortedMap<String, String>> folders = new TreeMap<>();
+    private ManifestEntry[] entries(NavigableMap<String, String> files) throws IOException {
+        NavigableMap<String, ManifestEntry> entries = new TreeMap<>();
+        NavigableMap<String, NavigableMap<String, String>> folders = new TreeMap<>();
         files.forEach((path, content) -> {
             String[] parts = path.split("/", 2);
             if (parts.length == 1) {
@@ -62,7 +66,7 @@ class RoundTripsTest {
         return entries.values().toArray(ManifestEntry[]::new);
     }
 
-    private PieceReader open(SortedMap<String, String> files) throws IOException {
+    private PieceReader open(NavigableMap<String, String> files) throws IOException {
         PieceHeader header = memory.seal(entries(files));
         return memory.open(header, memory.session(header));
     }
@@ -120,7 +124,7 @@ class RoundTripsTest {
     @Test
     void countingANightsChangesCostsACallForEachLevelAndReadsOnlyChangedFolders()
             throws IOException {
-        SortedMap<String, String> files = tree(5, 5);
+        NavigableMap<String, String> files = tree(5, 5);
         PieceHeader before = memory.seal(entries(files));
         List<String> changed =
                 Lists.partition(List.copyOf(files.keySet()), 25).stream()
@@ -144,8 +148,8 @@ class RoundTripsTest {
 
     @Test
     void aMovedTreeIsComparedInFewCalls() throws IOException {
-        SortedMap<String, String> before = new TreeMap<>();
-        SortedMap<String, String> after = new TreeMap<>();
+        NavigableMap<String, String> before = new TreeMap<>();
+        NavigableMap<String, String> after = new TreeMap<>();
         tree(4, 5)
                 .forEach((path, content) -> {
                     before.put("old/" + path, content);
@@ -158,7 +162,7 @@ class RoundTripsTest {
     @Test
     void anArchiveCostsNoCallForEachFileOrFolder() throws IOException {
         for (int[] shape : new int[][] {{2, 11}, {13, 3}, {20_000, 1}}) {
-            SortedMap<String, String> files = tree(shape[0], shape[1]);
+            NavigableMap<String, String> files = tree(shape[0], shape[1]);
             PieceReader piece = open(files);
             memory.calls = 0;
             assertThat(readAll(piece)).isEqualTo(files);
@@ -168,7 +172,7 @@ class RoundTripsTest {
 
     @Test
     void moreContentThanTheCacheHoldsIsFetchedAboutOnce() throws IOException {
-        SortedMap<String, String> files = tree(7, 3);
+        NavigableMap<String, String> files = tree(7, 3);
         Random random = new Random(1);
         byte[] bytes = new byte[80_000];
         files.replaceAll((_, _) -> {
@@ -223,7 +227,7 @@ class RoundTripsTest {
 
     @Test
     void aMountIsListedWithoutContentAndCopiedInFewCalls() throws IOException {
-        SortedMap<String, String> files = tree(12, 3);
+        NavigableMap<String, String> files = tree(12, 3);
         copy(mount(open(files)), MOUNTED, new Random(1), null);
         assertThat(memory.reads).as("the nodes").isEqualTo(2 + 12 + 144 + 1728);
         assertThat(memory.calls).isLessThan(files.size() / 30);
@@ -237,7 +241,7 @@ class RoundTripsTest {
 
     @Test
     void filesThatAreReadLongAfterTheirListingCostFewCalls() throws IOException {
-        SortedMap<String, String> files = tree(20, 3);
+        NavigableMap<String, String> files = tree(20, 3);
         BackupNamespace mount = mount(open(files));
         copy(mount, MOUNTED, new Random(1), null);
         memory.calls = 0;
@@ -256,9 +260,32 @@ class RoundTripsTest {
         assertThat(memory.reads).isLessThan(10);
     }
 
+    @Test
+    void aMalformedNodeGivesHintsOrAnIoException() throws IOException {
+        Reference node = memory.folder("", entries(tree(9, 1))).subtree().orElseThrow();
+        ManifestEntry[] mixed = {memory.folder("a"), memory.file("b", "1"), memory.file("c", "2")};
+        Random random = new Random(1);
+        for (Reference folder : List.of(node, memory.folder("", mixed).subtree().orElseThrow())) {
+            try (FrameDecoder decoder = new FrameDecoder()) {
+                FrameDecoder.Opened whole = decoder.open(folder, memory.frames.get(folder.id()));
+                assertThat(FolderOutline.of(whole, 9)).hasSameSizeAs(whole.children());
+                for (int i = 0; i < 50_000; i++) {
+                    byte[] plain = whole.plain().clone();
+                    for (int n = random.nextInt(4); n >= 0; n--) {
+                        plain[random.nextInt(plain.length)] = (byte) random.nextInt();
+                    }
+                    var mutated = new FrameDecoder.Opened(whole.kind(), plain, whole.children());
+                    assertThat(catchThrowable(() -> FolderOutline.of(mutated, 9)))
+                            .matches(thrown -> thrown == null || thrown instanceof IOException);
+                }
+            }
+        }
+    }
+
     /** Equal folders and files recur, since names and contents are drawn from a few. */
-    private static SortedMap<String, String> edited(SortedMap<String, String> old, Random random) {
-        SortedMap<String, String> files = new TreeMap<>(old);
+    private static NavigableMap<String, String> edited(
+            NavigableMap<String, String> old, Random random) {
+        NavigableMap<String, String> files = new TreeMap<>(old);
         List<String> paths = new ArrayList<>(files.keySet());
         paths.stream().filter(_ -> random.nextInt(20) == 0).forEach(files::remove);
         for (int n = random.nextInt(300); n > 0; n--) {
@@ -275,8 +302,8 @@ class RoundTripsTest {
     void readingAheadChangesNoAnswer() throws IOException {
         for (int seed = 0; seed < 40; seed++) {
             Random random = new Random(seed);
-            SortedMap<String, String> before = edited(new TreeMap<>(), random);
-            SortedMap<String, String> after = edited(before, random);
+            NavigableMap<String, String> before = edited(new TreeMap<>(), random);
+            NavigableMap<String, String> after = edited(before, random);
             Map<String, TreeDiff.Kind> expected = new TreeMap<>();
             before.keySet().forEach(path -> expected.put(path, TreeDiff.Kind.REMOVED));
             after.forEach((path, content) ->

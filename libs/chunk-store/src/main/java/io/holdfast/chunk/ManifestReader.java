@@ -192,13 +192,6 @@ public final class ManifestReader {
         return IntStream.range(0, read.children().size()).mapToObj(read.children()::get).toList();
     }
 
-    /** Returns the frames directly below a directory node, with the chunks of files up to a size. Reads no other node. */
-    public List<FolderChild> folderChildren(Reference directory, int maxFileBytes)
-            throws IOException {
-        Read read = readNode(directory);
-        return FolderChild.of(read.body(), read.children(), maxFileBytes);
-    }
-
     /**
      * Reads a NODE and validates its child indexes.
      *

@@ -231,7 +231,7 @@ final class BucketPackBackend implements PackBackend {
 
     private static void addToPlan(
             BucketCache.Plan plan, PackLocationMap map, ChunkIndex.Located at) {
-        long from = at.offset() - PackFormat.RECORD_HEADER_BYTES;
+        long from = (long) at.offset() - PackFormat.RECORD_HEADER_BYTES;
         int length = PackFormat.RECORD_HEADER_BYTES + at.frameBytes();
         if (!isLocal(map, from, length)) {
             for (ByteRange part : map.liveRanges.within(from, from + length)) {

@@ -218,10 +218,7 @@ public final class PieceReader implements AutoCloseable {
     }
 
     private List<ReadAhead.Wanted> nodeOf(@Nullable ManifestEntry folder) {
-        return Stream.ofNullable(folder)
-                .flatMap(entry -> entry.subtree().stream())
-                .map(this::wanted)
-                .toList();
+        return folder == null ? List.of() : folder.subtree().map(this::wanted).stream().toList();
     }
 
     private ReadAhead.Wanted wanted(Reference frame) {

@@ -2,9 +2,8 @@ package io.holdfast.agent.piece;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
-import io.holdfast.chunk.FolderChild;
+import io.holdfast.chunk.FolderOutline;
 import io.holdfast.chunk.FrameDecoder;
-import io.holdfast.chunk.ManifestReader;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
@@ -71,13 +70,18 @@ final class ReadAhead {
      * one source's frame never answers for another's.
      */
     record Wanted(FrameSource source, Reference reference) {
+        boolean isFrom(FrameSource other) {
+            return Objects.equals(source, other);
+        }
+
         @Override
         public boolean equals(@Nullable Object other) {
             return other instanceof Wanted that
-                    && source == that.source
-                    && reference.equals(that.reference);
+                    && reference.equals(that.reference)
+                    && isFrom(that.source);
         }
 
+        /** Leaves out the source, whose hash may be costly. */
         @Override
         public int hashCode() {
             return reference.hashCode();
@@ -179,7 +183,7 @@ final class ReadAhead {
         try {
             read(batch, needed.source(), received);
             for (Wanted other : batch.keySet()) {
-                if (other.source() != needed.source()) {
+                if (!other.isFrom(needed.source())) {
                     read(batch, other.source(), received);
                     break;
                 }
@@ -235,7 +239,7 @@ final class ReadAhead {
     /** Reads the frames of a batch that one source has. */
     private void read(Map<Wanted, Step> batch, FrameSource source, Map<Wanted, byte[]> received)
             throws IOException {
-        List<Wanted> wanted = batch.keySet().stream().filter(w -> w.source() == source).toList();
+        List<Wanted> wanted = batch.keySet().stream().filter(w -> w.isFrom(source)).toList();
         Iterator<Wanted> each = wanted.iterator();
         long[] bytes = {received.values().stream().mapToLong(frame -> frame.length).sum()};
         try {
@@ -282,7 +286,7 @@ final class ReadAhead {
         try {
             Wanted first = step.frames.getFirst();
             Wanted last = step.frames.getLast();
-            List<FolderChild> others = step.frames.size() > 1 ? children(last) : List.of();
+            List<FolderOutline.Child> others = step.frames.size() > 1 ? children(last) : List.of();
             differing(first.source(), children(first), last.source(), others)
                     .reversed()
                     .forEach(this::push);
@@ -291,18 +295,17 @@ final class ReadAhead {
         }
     }
 
-    private List<FolderChild> children(Wanted node) throws IOException {
+    private List<FolderOutline.Child> children(Wanted node) throws IOException {
         byte[] frame = Objects.requireNonNull(cache.get(node));
-        return new ManifestReader(id -> decoder.open(id, frame), HeapGuard.HEAP::require)
-                .folderChildren(node.reference(), maxFileBytes);
+        return FolderOutline.of(decoder.open(node.reference(), frame), maxFileBytes);
     }
 
     /** Pairs two folders' children by name, and leaves out the equal ones. */
     private static List<Step> differing(
             FrameSource olderSource,
-            List<FolderChild> older,
+            List<FolderOutline.Child> older,
             FrameSource newerSource,
-            List<FolderChild> newer) {
+            List<FolderOutline.Child> newer) {
         List<Step> found = new ArrayList<>();
         for (int i = 0, k = 0; i < older.size() || k < newer.size(); ) {
             int order =
@@ -313,7 +316,7 @@ final class ReadAhead {
                                     : Arrays.compareUnsigned(
                                             older.get(i).name(), newer.get(k).name());
             if (order != 0) {
-                FolderChild only = order < 0 ? older.get(i++) : newer.get(k++);
+                FolderOutline.Child only = order < 0 ? older.get(i++) : newer.get(k++);
                 Wanted frame = new Wanted(order < 0 ? olderSource : newerSource, only.reference());
                 found.add(new Step(List.of(frame), only.dataBytes()));
                 continue;
