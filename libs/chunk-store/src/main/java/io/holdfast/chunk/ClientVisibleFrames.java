@@ -41,6 +41,11 @@ public final class ClientVisibleFrames {
 
         byte[] read(ChunkId id) throws IOException;
 
+        /** Reads a DATA frame without hashing it. Empty if only {@link #read} can answer, as for a frame known to be damaged. */
+        default Optional<byte[]> readUnverified(ChunkId id) throws IOException {
+            return Optional.empty();
+        }
+
         /** As {@link #number}, but pins nothing. */
         int find(ChunkId id);
 
@@ -85,6 +90,11 @@ public final class ClientVisibleFrames {
         @Override
         public byte[] read(ChunkId id) throws IOException {
             return delegate.read(id);
+        }
+
+        @Override
+        public Optional<byte[]> readUnverified(ChunkId id) throws IOException {
+            return delegate.readUnverified(id);
         }
 
         @Override
@@ -376,6 +386,15 @@ public final class ClientVisibleFrames {
      */
     public byte[] read(ChunkId id) throws IOException {
         return read(id, true);
+    }
+
+    /** Like {@link #read}, but a DATA frame is not hashed, so its damage may go unnoticed. A NODE always is: it grants access. */
+    public byte[] readUnverified(ChunkId id) throws IOException {
+        int number = frames.findIncludingDamaged(id);
+        var _ = withReadCheckLock(() -> requireReadable(id, number, true));
+        Optional<byte[]> chunk =
+                frames.number(id) < 0 ? Optional.empty() : frames.readUnverified(id);
+        return chunk.isPresent() ? chunk.get() : read(id);
     }
 
     /** Like {@link #read}, but DATA frames count as missing. For backup sessions and listing-only tickets. */

@@ -9,12 +9,22 @@ import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.service.AgentFixture.Run;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.FrameKind;
+import io.holdfast.chunk.FrameRepairer;
+import io.holdfast.chunk.LogPosition;
+import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.memory.MemoryChunkStore;
+import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -55,6 +65,56 @@ class MediaAgentRoundTripTest {
         assertThat(TreeDigest.of(target)).isEqualTo(TreeDigest.of(source));
         // Zeros came back as holes.
         assertThat(blocks(target.resolve("zeros"))).isLessThan(1 << 20);
+    }
+
+    @Test
+    void chunksThatOnlyTheAgentFindsDamagedAreRepairedDuringTheRestore() throws Exception {
+        Path source = Files.createDirectory(dir.resolve("source"));
+        Random random = new Random(1);
+        for (int size : new int[] {9_000_000, 5_000, 6_000, 7_000, 8_000, 20_000_000}) {
+            byte[] bytes = new byte[size];
+            random.nextBytes(bytes);
+            Files.write(source.resolve("f" + size), bytes);
+        }
+        Path folder = dir.resolve("store");
+        try (FolderChunkStore store =
+                        FolderChunkStore.open(folder, FolderChunkStore.Options.DEFAULT);
+                AgentFixture onDisk = new AgentFixture(dir.resolve("on-disk"), store)) {
+            JobOrder order = onDisk.backupOrder(source, "full").build();
+            Outcome backup = onDisk.run(order).outcome;
+            List<ChunkStore.TailEntry> chunks =
+                    store.tail(LogPosition.START, 1000).stream()
+                            .filter(frame -> frame.kind() == FrameKind.DATA)
+                            .toList();
+            Map<ChunkId, byte[]> otherSite = new HashMap<>();
+            try (RandomAccessFile pack =
+                    new RandomAccessFile(folder.resolve("packs/0000000001.pack").toFile(), "rw")) {
+                for (int i = 1; i < chunks.size(); i += 2) {
+                    otherSite.put(chunks.get(i).id(), store.read(chunks.get(i).id()));
+                    pack.seek(chunks.get(i).after().offset() - 100);
+                    pack.writeLong(0);
+                }
+            }
+            FrameRepairer repairer =
+                    new FrameRepairer(
+                            store,
+                            (ids, sink) -> {
+                                for (ChunkId id : ids) {
+                                    sink.accept(otherSite.get(id));
+                                }
+                            },
+                            _ -> FrameRepairer.Budget.unlimited(store));
+            store.setRepairer(repairer);
+
+            Path target = dir.resolve("target");
+            Run restore = onDisk.run(onDisk.restoreOrder(order, backup, target).build());
+
+            assertThat(restore.logOf(LogLine.Level.ERROR)).isEmpty();
+            assertThat(restore.outcome.getState()).isEqualTo(Outcome.State.COMPLETED);
+            assertThat(TreeDigest.of(target)).isEqualTo(TreeDigest.of(source));
+            assertThat(repairer.repairedCount()).isEqualTo(otherSite.size());
+            assertThat(store.damagedFrames()).isZero();
+        }
     }
 
     private static long blocks(Path file) throws Exception {

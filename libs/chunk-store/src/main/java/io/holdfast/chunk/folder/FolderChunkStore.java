@@ -599,6 +599,11 @@ public final class FolderChunkStore implements CollectableStore {
         }
 
         @Override
+        public Optional<byte[]> readUnverified(ChunkId id) throws IOException {
+            return reader.readUnverified(id);
+        }
+
+        @Override
         public long generation() {
             return verifier.generation();
         }

@@ -2,10 +2,12 @@ package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.PieceCompletenessVerifier;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
  * Reads frames from an open store and verifies them against their ids. Damaged frames count as missing from then on. Thread-safe.
@@ -16,7 +18,22 @@ record FrameReader(
         Path folder, ChunkIndex index, PackBackend backend, PieceCompletenessVerifier verifier) {
     /** @throws StoreException when the frame is missing or damaged, or the disk fails */
     byte[] read(ChunkId id) throws StoreException {
-        return readAndVerify(locateIntact(id));
+        ChunkIndex.Located at = locateIntact(id);
+        byte[] frame = readBytes(at);
+        if (!Frame.id(frame).equals(id)) {
+            throw reportDamage(at, "its bytes have another id");
+        }
+        return frame;
+    }
+
+    /** Returns a DATA frame without hashing it; empty for another kind, and for one that is missing or plainly damaged. */
+    Optional<byte[]> readUnverified(ChunkId id) throws StoreException {
+        try {
+            ChunkIndex.Located at = locateIntact(id);
+            return at.kind() == FrameKind.DATA ? Optional.of(readBytes(at)) : Optional.empty();
+        } catch (StoreException.Missing | StoreException.Corrupt e) {
+            return Optional.empty();
+        }
     }
 
     private ChunkIndex.Located locateIntact(ChunkId id) throws StoreException {
@@ -30,7 +47,7 @@ record FrameReader(
         return at;
     }
 
-    private byte[] readAndVerify(ChunkIndex.Located at) throws StoreException {
+    private byte[] readBytes(ChunkIndex.Located at) throws StoreException {
         ChunkId id = at.id();
         byte[] record = new byte[PackFormat.RECORD_HEADER_BYTES];
         byte[] frame = new byte[at.frameBytes()];
@@ -48,9 +65,6 @@ record FrameReader(
         }
         if (PackFormat.frameBytes(record, 0) != frame.length) {
             throw reportDamage(at, "the record header before it is damaged");
-        }
-        if (!Frame.id(frame).equals(id)) {
-            throw reportDamage(at, "its bytes have another id");
         }
         return frame;
     }

@@ -14,6 +14,14 @@ public interface FrameSource {
      */
     void read(List<ChunkId> ids, FrameSink sink) throws IOException;
 
+    /**
+     * Like {@link #read}, but the storage need not hash the chunks. The caller verifies each, and must {@link #read} one that is
+     * wrong: only then does the storage notice the damage, and repair it.
+     */
+    default void readUnverified(List<ChunkId> ids, FrameSink sink) throws IOException {
+        read(ids, sink);
+    }
+
     /** How many reads should be open at once, so that the link to the storage is not idle between them. */
     default int readsToFillLink() {
         return 1;

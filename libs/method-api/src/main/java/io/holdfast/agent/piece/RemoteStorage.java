@@ -203,6 +203,16 @@ public final class RemoteStorage implements JobStorage {
     }
 
     @Override
+    public void readUnverified(List<ChunkId> ids, FrameSink sink) throws IOException {
+        openReads.incrementAndGet();
+        try {
+            client.readUnverified(session, ids, sink);
+        } finally {
+            openReads.decrementAndGet();
+        }
+    }
+
+    @Override
     public int readsToFillLink() {
         return client.readConcurrency();
     }

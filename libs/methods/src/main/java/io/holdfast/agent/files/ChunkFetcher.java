@@ -52,11 +52,45 @@ final class ChunkFetcher implements AutoCloseable {
         this.sharedDecoders = sharedDecoders.free;
     }
 
+    /** A chunk that the storage had not verified is wrong. */
+    private static final class Suspect extends IOException {}
+
+    /**
+     * Like {@link #fetch}, but spares the storage from hashing what is verified here anyway. From the first wrong chunk on, the
+     * storage is asked to verify, so that it repairs or reports the damage.
+     */
+    void fetchOptimistically(List<Reference> chunks, boolean inParallel, Sink sink)
+            throws IOException {
+        int[] delivered = {0};
+        try {
+            fetch(
+                    storage::readUnverified,
+                    chunks,
+                    inParallel,
+                    chunk -> {
+                        try {
+                            var _ = chunk.decoded();
+                        } catch (StoreException.Corrupt e) {
+                            throw new Suspect();
+                        }
+                        delivered[0]++;
+                        sink.accept(chunk);
+                    });
+        } catch (Suspect e) {
+            fetch(chunks.subList(delivered[0], chunks.size()), inParallel, sink);
+        }
+    }
+
     /** If the read fails, {@code sink} still receives every chunk before the failure. */
     void fetch(List<Reference> chunks, boolean inParallel, Sink sink) throws IOException {
+        fetch(storage, chunks, inParallel, sink);
+    }
+
+    private void fetch(FrameSource source, List<Reference> chunks, boolean inParallel, Sink sink)
+            throws IOException {
         Iterator<Reference> each = chunks.iterator();
         try {
-            storage.read(
+            source.read(
                     chunks.stream().map(Reference::id).toList(),
                     (_, frame) -> {
                         FrameDecoder helper = inParallel ? awaitDecoder(sink) : null;

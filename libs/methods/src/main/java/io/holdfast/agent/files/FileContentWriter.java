@@ -143,17 +143,24 @@ final class FileContentWriter implements AutoCloseable {
             }
             int[] done = {0};
             try {
-                fetcher.fetch(
-                        wanted.stream().map(PendingChunk::chunk).toList(),
+                List<Reference> chunks = wanted.stream().map(PendingChunk::chunk).toList();
+                boolean inParallel =
                         withContent.size() == 1
                                 && wanted.size() > 1
-                                && hasLargeChunks(withContent.getFirst().entry()),
+                                && hasLargeChunks(withContent.getFirst().entry());
+                ChunkFetcher.Sink sink =
                         chunk -> {
                             PendingChunk one = wanted.get(done[0]++);
                             for (int i = 0; i < one.files(); i++) {
                                 writeChunk(withContent.get(one.file() + i), one.index(), chunk);
                             }
-                        });
+                        };
+                // An optimistic fetch decodes even the chunks of a file that has failed.
+                if (monitor.errors() == 0) {
+                    fetcher.fetchOptimistically(chunks, inParallel, sink);
+                } else {
+                    fetcher.fetch(chunks, inParallel, sink);
+                }
                 // Skip the rest of a failed file: those reads would not count against any limit.
                 boolean failed = c > 0 && currentFile == null;
                 fileAt = failed ? f + 1 : f;

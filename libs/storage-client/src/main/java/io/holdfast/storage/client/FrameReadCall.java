@@ -58,6 +58,7 @@ final class FrameReadCall implements AutoCloseable {
     private final BlockingQueue<Event> events =
             new LinkedBlockingQueue<>(); // bounded by call.request(n)
     private final Iterator<ChunkId> ids;
+    private final boolean verified;
     private final LinkLatency latency;
     private final long startNanos = System.nanoTime();
     private final ArrayDeque<ChunkId> pendingIds = new ArrayDeque<>();
@@ -73,12 +74,14 @@ final class FrameReadCall implements AutoCloseable {
             StorageSession session,
             long stallTimeoutNanos,
             Iterator<ChunkId> ids,
+            boolean verified,
             LinkLatency latency) {
         this.call = call;
         this.contexts = contexts;
         this.session = session;
         this.stallTimeoutNanos = stallTimeoutNanos;
         this.ids = ids;
+        this.verified = verified;
         this.latency = latency;
         call.start(new Callbacks(), new Metadata());
         call.request(PREFETCH);
@@ -145,7 +148,8 @@ final class FrameReadCall implements AutoCloseable {
                 if (firstRequest) {
                     request.setContext(contexts.get())
                             .setSession(WireCodec.bytes(session.id()))
-                            .setTogether(true);
+                            .setTogether(true)
+                            .setUnverified(!verified);
                     firstRequest = false;
                 }
                 call.sendMessage(request.build());

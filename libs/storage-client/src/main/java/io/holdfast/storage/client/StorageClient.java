@@ -281,17 +281,23 @@ public final class StorageClient implements StorageTarget {
     public void read(StorageSession session, Iterable<ChunkId> ids, FrameSink sink)
             throws IOException {
         for (List<ChunkId> some : Iterables.partition(ids, FrameReadCall.MAX_PENDING_IDS)) {
-            reader.readInOrder(some, readCalls(session), sink);
+            reader.readInOrder(some, readCalls(session, true), sink);
         }
     }
 
     @Override
     public void readIndependent(StorageSession session, List<ChunkId> ids, FrameSink sink)
             throws IOException {
-        reader.read(ids, readCalls(session), sink);
+        reader.read(ids, readCalls(session, true), sink);
     }
 
-    private StripedReader.Calls readCalls(StorageSession session) {
+    @Override
+    public void readUnverified(StorageSession session, List<ChunkId> ids, FrameSink sink)
+            throws IOException {
+        reader.read(ids, readCalls(session, false), sink);
+    }
+
+    private StripedReader.Calls readCalls(StorageSession session, boolean verified) {
         return (connection, some) ->
                 new FrameReadCall(
                         channel.newCall(ParsedReadReply.METHOD, optionsFor(connection)),
@@ -299,6 +305,7 @@ public final class StorageClient implements StorageTarget {
                         session,
                         options.stallTimeout().toNanos(),
                         some,
+                        verified,
                         latency);
     }
 

@@ -61,6 +61,12 @@ public interface StorageTarget {
         read(session, ids, sink);
     }
 
+    /** Like {@link #readIndependent}, but a DATA frame may arrive damaged. A pool verifies them all the same. */
+    default void readUnverified(StorageSession session, List<ChunkId> ids, FrameSink sink)
+            throws IOException {
+        readIndependent(session, ids, sink);
+    }
+
     default byte[] read(StorageSession session, ChunkId id) throws RemoteException {
         byte[][] result = new byte[1][];
         try {

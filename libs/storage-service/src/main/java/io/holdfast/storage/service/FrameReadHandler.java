@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves one read stream: receives ids and returns verified frames in the same order. All methods run in the call's own thread, one
+ * Serves one read stream: receives ids and returns their frames in the same order. All methods run in the call's own thread, one
  * at a time; frames are read only when the socket takes more.
  */
 final class FrameReadHandler implements StreamObserver<ReadRequest> {
@@ -51,6 +51,7 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
     private boolean ended;
     private boolean nextRequested;
     private boolean batchReplies;
+    private boolean unverified;
     private boolean holdsStreamSlot;
 
     FrameReadHandler(
@@ -103,6 +104,7 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
         sessionUse = begun;
         holdsStreamSlot = true;
         batchReplies = request.getTogether();
+        unverified = request.getUnverified();
     }
 
     @Override
@@ -191,7 +193,8 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
         if (session.purpose != Purpose.BACKUP && !session.ticket.getNamesOnly()) {
             planner.beforeRead(pendingIds);
         }
-        return session.store.read(pendingIds.remove());
+        ChunkId id = pendingIds.remove();
+        return unverified ? session.store.readUnverified(id) : session.store.read(id);
     }
 
     private void requestNext() {

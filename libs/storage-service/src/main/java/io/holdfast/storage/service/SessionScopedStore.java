@@ -35,6 +35,11 @@ interface SessionScopedStore {
 
     byte[] read(ChunkId id) throws IOException;
 
+    /** As {@link ClientVisibleFrames#readUnverified}. */
+    default byte[] readUnverified(ChunkId id) throws IOException {
+        return read(id);
+    }
+
     /** Verifies that this pool member has its share of a piece. */
     PoolShareVerifier.Answer verifyShare(ChunkId root, PoolShareVerifier.Request request)
             throws IOException;
@@ -255,6 +260,11 @@ interface SessionScopedStore {
         @Override
         public byte[] read(ChunkId id) throws IOException {
             return allowData ? view().read(id) : view().readManifest(id);
+        }
+
+        @Override
+        public byte[] readUnverified(ChunkId id) throws IOException {
+            return allowData ? view().readUnverified(id) : read(id);
         }
 
         @Override
