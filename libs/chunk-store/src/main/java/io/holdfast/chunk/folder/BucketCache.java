@@ -39,9 +39,13 @@ final class BucketCache {
     /** For all plans together. Leaves room for other reads. */
     private static final int MAX_UNREAD_BLOCKS = MAX_BLOCKS * 3 / 4;
 
+    /** An HTTP client has 50 connections, and uploads need some. A plan of scattered chunks could take them all. */
+    private static final int MAX_REQUESTS = 32;
+
     private record Block(ObjectVersion object, long number) {}
 
     private final PackLocationMapStore.Work<Bucket> bucket;
+    private final Semaphore requestPermits = new Semaphore(MAX_REQUESTS, true);
     private final Semaphore readAheadPermits = new Semaphore(MAX_READ_AHEAD_REQUESTS);
     private final Map<Block, CompletableFuture<byte[]>> blocks =
             new LinkedHashMap<>(16, 0.75f, true);
@@ -208,6 +212,7 @@ final class BucketCache {
     }
 
     private void fetch(ObjectVersion object, long first, List<CompletableFuture<byte[]>> run) {
+        requestPermits.acquireUninterruptibly();
         try {
             byte[] bytes =
                     bucket.run()
@@ -228,6 +233,8 @@ final class BucketCache {
                 }
             }
             run.forEach(block -> block.completeExceptionally(e));
+        } finally {
+            requestPermits.release();
         }
     }
 
