@@ -110,7 +110,9 @@ final class RestoreTreeWriter {
         this.queue =
                 new RestoreWriteQueue(
                         context,
-                        () -> Math.max(spec.workers(), storage.readsToFillLink()),
+                        () ->
+                                RestoreWriteQueue.writerCount(
+                                        spec.workers(), storage.readsToFillLink()),
                         () ->
                                 new FileContentWriter(
                                         context,

@@ -65,6 +65,14 @@ final class RestoreWriteQueue {
         this.writerFactory = writerFactory;
     }
 
+    /**
+     * Returns how many threads write. A storage gives a client 16 read streams, for two jobs and their walks; one that waits a minute
+     * for a stream fails. On a long link a writer takes several. Further workers only decode.
+     */
+    static int writerCount(int workers, int readsToFillLink) {
+        return Math.min(Math.max(workers, readsToFillLink), readsToFillLink > 1 ? 4 : 6);
+    }
+
     /** Starts the threads; may be called again after {@link #stopWorkers}. */
     void startWorkers() {
         int count = Math.max(1, workerCount.getAsInt());

@@ -167,6 +167,16 @@ class LargeTreesTest {
     }
 
     @Test
+    void theWritersOfManyWorkersLeaveReadStreamsForTheWalk() {
+        assertThat(RestoreWriteQueue.writerCount(2, 1)).isEqualTo(2);
+        assertThat(RestoreWriteQueue.writerCount(2, 3)).isEqualTo(3);
+        assertThat(2 * (RestoreWriteQueue.writerCount(16, 1) + 1)).as("two jobs").isBetween(10, 16);
+        assertThat(3 * (RestoreWriteQueue.writerCount(16, 3) + 1))
+                .as("a long link")
+                .isBetween(12, 16);
+    }
+
+    @Test
     void aChangeInAHugeFolderCostsNoMoreThanItsSlices() throws Exception {
         fillOneFolder();
         ChunkId first = jobs.backup(source, true, small).root();
