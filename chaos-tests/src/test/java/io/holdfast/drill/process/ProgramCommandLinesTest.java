@@ -38,8 +38,8 @@ class ProgramCommandLinesTest {
 
     private static String heap(List<String> options) {
         return options.stream()
-                .filter(option -> option.startsWith("-Xmx"))
-                .map(option -> option.substring("-Xmx".length()))
+                .filter(option -> option.matches("(-Xmx|-XX:ErgoHeapSizeLimit=).*"))
+                .map(option -> option.replaceFirst("\\D+", ""))
                 .reduce("", (before, next) -> before + next);
     }
 
