@@ -87,14 +87,22 @@ final class BucketCache {
             }
         }
 
+        /** Leaves a block to its read if other plans have taken the room since it was added. */
+        private boolean reserve(Block block) {
+            if (!blocks.containsKey(block)) {
+                if (unread.size() >= MAX_UNREAD_BLOCKS) {
+                    return false;
+                }
+                unread.add(block);
+            }
+            planned.add(block);
+            return true;
+        }
+
         private void request(ObjectVersion object, SortedSet<Long> numbers) {
+            numbers.removeIf(number -> !reserve(new Block(object, number)));
             long first = -1;
             for (long number : numbers) {
-                Block block = new Block(object, number);
-                planned.add(block);
-                if (!isCached(object, number)) {
-                    unread.add(block);
-                }
                 first = numbers.contains(number - 1) ? first : number;
                 if (!numbers.contains(number + 1)) {
                     var _ = requestBlocks(object, first, number + 1);
@@ -244,6 +252,11 @@ final class BucketCache {
         } catch (CompletionException e) {
             throw e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
         }
+    }
+
+    /** Includes the blocks that are still requested. */
+    synchronized long bytes() {
+        return (long) blocks.size() * BLOCK_BYTES;
     }
 
     synchronized void clear() {
