@@ -765,8 +765,9 @@ class BucketSettingsFileTest {
         bucket.fails = _ -> true;
         List<ChunkId> ids = first.stream().map(Frame::id).toList();
         assertThat(store.planReads(ids)).isEqualTo(ids.size());
-        assertThatThrownBy(() -> store.read(ids.getFirst()))
-                .isInstanceOf(StoreException.Failed.class);
+        for (ChunkId id : ids.subList(0, 30)) { // the data; a read waits for its planned request
+            assertThatThrownBy(() -> store.read(id)).isInstanceOf(StoreException.Failed.class);
+        }
         bucket.fails = _ -> false;
         assertWhole(store, first);
     }
