@@ -134,8 +134,8 @@ public final class BackupNamespace {
         }
         Item item = pathCache.getIfPresent(path);
         if (item == null) {
-            int slash = path.lastIndexOf('/');
-            item = child(lookup(path.substring(0, slash)), path.substring(slash + 1));
+            String parent = parentPath(path);
+            item = child(lookup(parent), path.substring(parent.length() + 1));
             pathCache.put(path, item);
         }
         return item;
@@ -199,8 +199,18 @@ public final class BackupNamespace {
         }
     }
 
-    /** Opens a file. Programs such as rsync read files long after listing them, so the walk may have to restart here. */
-    FileContent open(String path, Stored file) throws IOException {
+    FileContent open(String path, Stored file) {
+        try {
+            followRead(path, file);
+        } catch (IOException e) {
+            // The file does not need the folders above it. If the storage is at fault, its read
+            // says so.
+        }
+        return new FileContent(file.piece(), file.entry());
+    }
+
+    /** Programs such as rsync read files long after listing them, so the walk may have to restart here. */
+    private void followRead(String path, Stored file) throws IOException {
         if (!file.piece().missesReadAhead(file.entry())) {
             missedFiles = Math.max(0, missedFiles - 1);
         } else if (++missedFiles == MAX_MISSED_FILES) {
@@ -209,7 +219,6 @@ public final class BackupNamespace {
         } else if (lookup(parentPath(path)) instanceof Stored folder) {
             file.piece().continueWalkAt(folder.entry());
         }
-        return new FileContent(file.piece(), file.entry());
     }
 
     private static String parentPath(String path) {

@@ -19,6 +19,7 @@ import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.Timestamp;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
+import io.holdfast.storage.client.FrameSink;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.HashMap;
@@ -78,17 +79,19 @@ final class MemoryPiece {
 
     /** Opens a piece whose frames may be read in any order. */
     PieceReader open(ManifestEntry... entries) throws IOException {
-        return open(
-                seal(entries),
-                (ids, sink) -> {
-                    for (ChunkId id : ids) {
-                        reads++;
-                        if (!frames.containsKey(id)) {
-                            throw new StoreException.Missing("Chunk " + id + " is gone");
-                        }
-                        sink.accept(id, frames.get(id));
-                    }
-                });
+        return open(seal(entries), this::read);
+    }
+
+    private void read(List<ChunkId> ids, FrameSink sink) throws IOException {
+        for (ChunkId id : ids) {
+            reads++;
+            byte[] frame = frames.get(id);
+            if (frame == null) {
+                throw new StoreException.Missing("Chunk " + id + " is gone");
+            }
+            bytes += frame.length;
+            sink.accept(id, frame);
+        }
     }
 
     PieceHeader seal(ManifestEntry... entries) throws IOException {
@@ -132,16 +135,12 @@ final class MemoryPiece {
         return (ids, sink) -> {
             calls++;
             assertThat(ids).hasSizeBetween(1, 1024).allMatch(readable::contains);
-            for (ChunkId id : ids) {
-                reads++;
-                byte[] frame = frames.get(id);
-                if (frame == null) {
-                    throw new StoreException.Missing("Chunk " + id + " is gone");
-                }
-                bytes += frame.length;
-                readable.addAll(Frame.parse(frame, 0, frame.length).children());
-                sink.accept(id, frame);
-            }
+            read(
+                    ids,
+                    (id, frame) -> {
+                        readable.addAll(Frame.parse(frame, 0, frame.length).children());
+                        sink.accept(id, frame);
+                    });
         };
     }
 }

@@ -254,6 +254,22 @@ class RoundTripsTest {
     }
 
     @Test
+    void aFolderThatIsLostAfterItsListingFailsNoFileOfAMount() throws IOException {
+        NavigableMap<String, String> files = tree(12, 2);
+        PieceHeader header = memory.seal(entries(files));
+        PieceReader piece = memory.open(header, memory.session(header));
+        BackupNamespace mount = mount(piece);
+        copy(mount, MOUNTED, new Random(1), null);
+        piece.endWalk();
+        memory.frames.remove(piece.root().subtree().orElseThrow().id());
+        Map<String, String> copied = new TreeMap<>();
+        for (String path : files.keySet()) {
+            copy(mount, MOUNTED + "/" + path, new Random(1), copied);
+        }
+        assertThat(copied).isEqualTo(files);
+    }
+
+    @Test
     void oneFileOfAMountFetchesLittleElse() throws IOException {
         BackupNamespace mount = mount(open(tree(12, 3)));
         copy(mount, MOUNTED + "/d3/d4/d5", new Random(1), new TreeMap<>());
