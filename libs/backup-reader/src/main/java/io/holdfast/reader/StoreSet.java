@@ -105,7 +105,9 @@ public final class StoreSet implements FrameSource, Closeable {
             StoreReader reader = readers.get(i);
             int planned = reader.planReads(rest);
             covered = planned < rest.size() ? Math.min(covered, planned) : covered;
-            rest = rest.stream().filter(id -> !reader.holds(id)).toList();
+            if (i + 1 < readers.size()) {
+                rest = rest.stream().filter(id -> !reader.holds(id)).toList();
+            }
         }
         return covered;
     }

@@ -391,10 +391,10 @@ public final class ClientVisibleFrames {
     /** Like {@link #read}, but a DATA frame is not hashed, so its damage may go unnoticed. A NODE always is: it grants access. */
     public byte[] readUnverified(ChunkId id) throws IOException {
         int number = frames.findIncludingDamaged(id);
-        var _ = withReadCheckLock(() -> requireReadable(id, number, true));
+        boolean reached = withReadCheckLock(() -> requireReadable(id, number, true));
         Optional<byte[]> chunk =
                 frames.number(id) < 0 ? Optional.empty() : frames.readUnverified(id);
-        return chunk.isPresent() ? chunk.get() : read(id);
+        return chunk.isPresent() ? chunk.get() : readVisible(id, number, reached, true);
     }
 
     /** Like {@link #read}, but DATA frames count as missing. For backup sessions and listing-only tickets. */
@@ -405,6 +405,11 @@ public final class ClientVisibleFrames {
     private byte[] read(ChunkId id, boolean allowData) throws IOException {
         int number = frames.findIncludingDamaged(id);
         boolean reached = withReadCheckLock(() -> requireReadable(id, number, allowData));
+        return readVisible(id, number, reached, allowData);
+    }
+
+    private byte[] readVisible(ChunkId id, int number, boolean reached, boolean allowData)
+            throws IOException {
         byte[] frame = frames.read(id);
         var _ = frames.number(id); // pins it, even if it was just repaired
         List<ChunkId> children = childrenOf(frame);

@@ -194,19 +194,22 @@ public final class RemoteStorage implements JobStorage {
 
     @Override
     public void read(List<ChunkId> ids, FrameSink sink) throws IOException {
-        openReads.incrementAndGet();
-        try {
-            client.readIndependent(session, ids, sink);
-        } finally {
-            openReads.decrementAndGet();
-        }
+        countingAsOpenRead(() -> client.readIndependent(session, ids, sink));
     }
 
     @Override
     public void readUnverified(List<ChunkId> ids, FrameSink sink) throws IOException {
+        countingAsOpenRead(() -> client.readUnverified(session, ids, sink));
+    }
+
+    private interface Read {
+        void run() throws IOException;
+    }
+
+    private void countingAsOpenRead(Read read) throws IOException {
         openReads.incrementAndGet();
         try {
-            client.readUnverified(session, ids, sink);
+            read.run();
         } finally {
             openReads.decrementAndGet();
         }
