@@ -48,10 +48,10 @@ final class EncryptionHeuristic {
 
     /** @param bytes holds the file's first {@code length} bytes */
     static boolean looksEncrypted(byte[] bytes, int length) {
-        return COMPRESSED_SIGNATURES.stream()
-                        .noneMatch(signature -> startsWith(bytes, length, signature))
-                && (hasRandomBytes(bytes, Math.min(length, HEAD_BYTES))
-                        || hasRandomBytes(bytes, length));
+        return (hasRandomBytes(bytes, Math.min(length, HEAD_BYTES))
+                        || length > HEAD_BYTES && hasRandomBytes(bytes, length))
+                && COMPRESSED_SIGNATURES.stream()
+                        .noneMatch(signature -> startsWith(bytes, length, signature));
     }
 
     /**
@@ -85,14 +85,21 @@ final class EncryptionHeuristic {
         }
         Arrays.fill(counts, '\t', '\r' + 1, 0);
         counts[0x1b] = 0;
-        var controls = Arrays.stream(counts, 0, 32).filter(count -> count > 0).summaryStatistics();
-        double mean = (double) controls.getSum() / CONTROL_VALUES;
-        return controls.getCount() >= MIN_DISTINCT_CONTROLS
-                && controls.getSum() >= length / MAX_BYTES_PER_CONTROL
+        int distinct = 0;
+        int controls = 0;
+        int most = 0;
+        for (int value = 0; value < 32; value++) {
+            distinct += Integer.signum(counts[value]);
+            controls += counts[value];
+            most = Math.max(most, counts[value]);
+        }
+        double mean = (double) controls / CONTROL_VALUES;
+        return distinct >= MIN_DISTINCT_CONTROLS
+                && controls >= length / MAX_BYTES_PER_CONTROL
                 // Three standard deviations, and some room for a header.
-                && controls.getMax() <= 1.5 * mean + 3 * Math.sqrt(mean) + 2
+                && most <= 1.5 * mean + 3 * Math.sqrt(mean) + 2
                 // Random data has five high bytes for each control character.
-                && Arrays.stream(counts, 128, 256).sum() >= 2 * controls.getSum();
+                && Arrays.stream(counts, 128, 256).sum() >= 2 * controls;
     }
 
     private static boolean startsWith(byte[] bytes, int length, byte[] prefix) {
