@@ -81,6 +81,10 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlierHeaders, List<Baseli
         if (current == null || last == null) {
             return Optional.empty();
         }
+        Optional<ChangeCounts> known = monitor.changesSince(last.id());
+        if (known.isPresent()) {
+            return known;
+        }
         try (PieceReader older = open(storage, last, monitor);
                 PieceReader newer = open(storage, current, monitor)) {
             return Optional.of(

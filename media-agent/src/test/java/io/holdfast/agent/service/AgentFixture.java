@@ -201,6 +201,7 @@ public final class AgentFixture implements AutoCloseable {
         if (order.hasBackup()) {
             body.setPurpose(Purpose.BACKUP)
                     .setMaxBytes(1L << 40)
+                    .setPieces(order.getBackup().getPredecessors())
                     .setPiece(order.getBackup().getPiece())
                     .setFields(order.getBackup().getFields());
         } else {

@@ -8,6 +8,7 @@ import java.io.InterruptedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** A store that takes no frame until it is released; then it does as the one below. */
 final class StuckStore {
@@ -20,6 +21,8 @@ final class StuckStore {
     /** Whether each read fails, as when a bucket is away. */
     volatile boolean unreadable;
 
+    final AtomicInteger reads = new AtomicInteger();
+
     private final class Frames extends ClientVisibleFrames.ForwardingFrames {
         Frames(ClientVisibleFrames.Frames lent) {
             super(lent);
@@ -30,6 +33,7 @@ final class StuckStore {
             if (unreadable) {
                 throw new IOException("nothing answers at the bucket");
             }
+            reads.incrementAndGet();
             return super.read(id);
         }
 

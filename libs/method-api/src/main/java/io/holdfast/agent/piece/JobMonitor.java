@@ -1,5 +1,6 @@
 package io.holdfast.agent.piece;
 
+import io.holdfast.agent.proto.v1.ChangeCounts;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.agent.proto.v1.Told;
@@ -71,6 +72,7 @@ public final class JobMonitor {
     private final OmissionRecorder omissions = new OmissionRecorder();
     private final EncryptedPaths encryptedPaths = new EncryptedPaths();
     private volatile Optional<PieceHeader> committedPiece = Optional.empty();
+    private volatile Map<ChunkId, ChangeCounts> changesByBase = Map.of();
     private volatile String phase = FIRST_PHASE;
     private volatile boolean cancelled;
     private volatile boolean finishing;
@@ -438,5 +440,15 @@ public final class JobMonitor {
 
     void recordCommit(PieceHeader piece) {
         committedPiece = Optional.of(piece);
+    }
+
+    /** Records how the committed piece differs from the one with the header {@code base}, if the method knows it without the storage. */
+    public void recordChanges(ChunkId base, ChangeCounts counts) {
+        changesByBase = Map.of(base, counts);
+    }
+
+    /** Returns what was {@linkplain #recordChanges recorded} for this piece header. */
+    public Optional<ChangeCounts> changesSince(ChunkId base) {
+        return Optional.ofNullable(changesByBase.get(base));
     }
 }

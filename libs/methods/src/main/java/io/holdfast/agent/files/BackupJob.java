@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.ChangeTally;
 import io.holdfast.agent.piece.HeapGuard;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -216,6 +217,7 @@ public final class BackupJob {
                         keys.domain(), keys.epoch(), spec.chunking(), PathBytes.of(source));
         Path cacheFile = spec.cacheFolder().resolve(cacheName(cacheKey));
         Path partFile = cacheFile.resolveSibling(cacheFile.getFileName() + ".part");
+        Path summaryFile = cacheFile.resolveSibling(cacheFile.getFileName() + ".summary");
         PieceWriter.Spec piece =
                 new PieceWriter.Spec(
                         spec.job(),
@@ -230,7 +232,8 @@ public final class BackupJob {
                                     ? FileCacheLookup.open(
                                             List.of(partFile, cacheFile), cacheKey, storage)
                                     : FileCacheLookup.NONE;
-                    FileCache.Writer newCache = new FileCache.Writer(cacheFile, cacheKey)) {
+                    FileCache.Writer newCache = new FileCache.Writer(cacheFile, cacheKey);
+                    TreeSummary.Writer summary = new TreeSummary.Writer(summaryFile)) {
                 FileCacheWriter cacheWriter = new FileCacheWriter(newCache, partFile);
                 Pass walk =
                         new Pass(
@@ -242,11 +245,17 @@ public final class BackupJob {
                                 monitor,
                                 clock,
                                 hook);
-                BackupTreeReader tree = new BackupTreeReader(walk, scanner, known, cacheWriter);
+                BackupTreeReader tree =
+                        new BackupTreeReader(walk, scanner, known, cacheWriter, summary);
                 switch (new PieceWriter(piece, keys, storage, monitor, cacheWriter).write(tree)) {
                     case PieceWriter.Committed done -> {
                         commitCache(newCache, cacheFile, done.header());
                         Files.deleteIfExists(partFile);
+                        // The summary lacks the entries of the sources beside the files.
+                        if (!summary.isEmpty()
+                                && spec.beside().equals(PieceWriter.Beside.NOTHING)) {
+                            commitSummary(summary, summaryFile, done.header(), known);
+                        }
                         return tree.result(done, storage.incarnation());
                     }
                     case PieceWriter.Lacking lost -> lostChunks.addAll(lost.chunks());
@@ -265,6 +274,23 @@ public final class BackupJob {
         } catch (IOException | UncheckedIOException e) {
             // The piece is committed; the next incremental reads more than it must.
             log.warn("file cache {} not written: {}", cacheFile, e.getMessage());
+        }
+    }
+
+    /** Replaces the last backup's summary, and counts the changes since. A usable file cache shows that key and chunking are the same. */
+    private void commitSummary(
+            TreeSummary.Writer summary, Path file, ChunkId piece, FileCacheLookup known) {
+        try (TreeSummary older = TreeSummary.openIfIntact(file).orElse(null)) {
+            summary.commit(piece);
+            if (older != null && known.isOfBackup(older.piece())) {
+                try (TreeSummary newer = new TreeSummary(file)) {
+                    ChangeTally tally = new ChangeTally(monitor.encryptedPaths()::contains);
+                    newer.countChangesSince(older, tally);
+                    monitor.recordChanges(older.piece(), tally.result());
+                }
+            }
+        } catch (IOException e) {
+            log.info("summary {} not used: {}", file, e.getMessage());
         }
     }
 

@@ -81,6 +81,7 @@ final class BackupTreeReader implements PieceWriter.Source {
     private final FileScanner scanner;
     private final FileCacheLookup cache;
     private final FileCacheWriter cacheWriter;
+    private final TreeSummary.Writer summary;
     private final IncludeFilter sources;
     private final MountPointTracker mounts;
     private final ReadWorkQueue queue;
@@ -109,7 +110,8 @@ final class BackupTreeReader implements PieceWriter.Source {
             BackupJob.Pass pass,
             FileScanner scanner,
             FileCacheLookup cache,
-            FileCacheWriter cacheWriter) {
+            FileCacheWriter cacheWriter,
+            TreeSummary.Writer summary) {
         this.pass = pass;
         this.spec = pass.spec();
         this.monitor = pass.monitor();
@@ -120,6 +122,7 @@ final class BackupTreeReader implements PieceWriter.Source {
         this.scanner = scanner;
         this.cache = cache;
         this.cacheWriter = cacheWriter;
+        this.summary = summary;
         this.sources =
                 new IncludeFilter(spec.sources().stream().map(RestoreFolderManager::utf8).toList());
         this.counts = new SourceFileCounts(sources, spec.sources().size());
@@ -761,6 +764,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             List<ManifestEntry> entries = new ArrayList<>(folder.entriesSoFar());
             entries.sort(Comparator.comparing(ManifestEntry::name, Arrays::compareUnsigned));
             Reference node = folder.writeNode(lane, entries);
+            folder.summarize(summary, node, entries);
             parts.finished(folder, node, entries);
             cacheWriter.onFolderFinished(folder, node.id(), parts::isUnsent);
             FolderInProgress parent = folder.parent;

@@ -68,6 +68,11 @@ final class FileCacheLookup implements AutoCloseable {
         return new FileCacheLookup(used, completeCache);
     }
 
+    /** Whether the cache of the last complete backup is usable, and belongs to this piece header. */
+    boolean isOfBackup(ChunkId piece) {
+        return completeCache != null && completeCache.piece().equals(piece);
+    }
+
     Map<FileCache.Name, FileCache.CachedFile> cachedFiles(byte[] folder) {
         Map<FileCache.Name, FileCache.CachedFile> known = Map.of();
         for (FileCache cache : caches.reversed()) {

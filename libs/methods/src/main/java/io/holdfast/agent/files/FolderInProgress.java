@@ -3,6 +3,7 @@ package io.holdfast.agent.files;
 import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.agent.piece.PartPieces;
 import io.holdfast.agent.piece.PieceWriter;
+import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestWriter;
@@ -14,7 +15,10 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +50,9 @@ final class FolderInProgress implements PartPieces.Unfinished {
 
     /** The written slices of a sliced folder. Each also has an entry, so that a part piece retains it. */
     final List<ManifestWriter.Slice> slices = new ArrayList<>(0);
+
+    /** Where the {@link TreeSummary} has the subfolders or slices, by their manifest nodes. */
+    private final Map<ChunkId, Long> summaryOffsets = new ConcurrentHashMap<>();
 
     FolderInProgress(
             @Nullable FolderInProgress parent,
@@ -104,6 +111,18 @@ final class FolderInProgress implements PartPieces.Unfinished {
             addCacheEntry(FileCache.CachedFile.ofNodes(nodes));
         }
         return node;
+    }
+
+    void summarize(TreeSummary.Writer summary, Reference node, List<ManifestEntry> sorted)
+            throws IOException {
+        long offset =
+                summary.add(
+                        sorted,
+                        !slices.isEmpty(),
+                        child -> Objects.requireNonNull(summaryOffsets.get(child)));
+        if (parent != null) {
+            parent.summaryOffsets.put(node.id(), offset);
+        }
     }
 
     byte[] path() {

@@ -1,35 +1,26 @@
 package io.holdfast.agent.tree;
 
+import io.holdfast.agent.piece.ChangeTally;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.ChangeCounts;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;
-import java.util.BitSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Counts the files that differ between two backups, from their manifests alone. */
 public final class ChangeCounter implements TreeDiff.Sink {
-    /** Each added or removed file takes eight bytes of heap. */
-    private static final long MAX_DIFFERENCES = 1_000_000;
-
     private final Predicate<byte[]> looksEncrypted;
     private final BooleanSupplier mustStop;
-    private final ChangeCounts.Builder counts = ChangeCounts.newBuilder();
-
-    // Content ids. An id that is both removed and added indicates a rename.
-    private final LongStream.Builder removed = LongStream.builder();
-    private final LongStream.Builder addedPlain = LongStream.builder();
-    private final LongStream.Builder addedEncrypted = LongStream.builder();
-    private long differences;
+    private final ChangeTally tally;
 
     private static final class LimitReached extends IOException {}
 
     private ChangeCounter(Predicate<byte[]> looksEncrypted, BooleanSupplier mustStop) {
         this.looksEncrypted = looksEncrypted;
         this.mustStop = mustStop;
+        this.tally = new ChangeTally(looksEncrypted);
     }
 
     /**
@@ -46,14 +37,14 @@ public final class ChangeCounter implements TreeDiff.Sink {
         try {
             TreeDiff.compareManifests(older, newer, counter);
         } catch (LimitReached e) {
-            counter.counts.setPartial(true);
+            counter.tally.markPartial();
         }
-        return counter.result();
+        return counter.tally.result();
     }
 
     @Override
     public void accept(TreeDiff.Change change) throws IOException {
-        if (++differences > MAX_DIFFERENCES || mustStop.getAsBoolean()) {
+        if (tally.isFull() || mustStop.getAsBoolean()) {
             throw new LimitReached();
         }
         if (change.kind() == TreeDiff.Kind.METADATA) {
@@ -62,14 +53,11 @@ public final class ChangeCounter implements TreeDiff.Sink {
         ManifestEntry before = nullIfFolder(change.before());
         ManifestEntry after = nullIfFolder(change.after());
         if (before != null && after != null) {
-            counts.setChanged(counts.getChanged() + 1);
-            counts.setEncrypted(
-                    counts.getEncrypted() + (looksEncrypted.test(change.path()) ? 1 : 0));
+            tally.countChanged(change.path());
         } else if (before != null) {
-            removed.add(before.contentId());
+            tally.countRemoved(before.contentId());
         } else if (after != null) {
-            (looksEncrypted.test(change.path()) ? addedEncrypted : addedPlain)
-                    .add(after.contentId());
+            tally.countAdded(change.path(), after.contentId());
         }
     }
 
@@ -80,7 +68,7 @@ public final class ChangeCounter implements TreeDiff.Sink {
             throw new LimitReached();
         }
         if (looksEncrypted.test(path)) {
-            counts.setPartial(true);
+            tally.markPartial();
         }
     }
 
@@ -90,38 +78,6 @@ public final class ChangeCounter implements TreeDiff.Sink {
 
     @Override
     public void onDamaged(byte[] path, String reason) {
-        counts.setPartial(true);
-    }
-
-    private ChangeCounts result() {
-        long[] removedIds = removed.build().sorted().toArray();
-        BitSet renamed = new BitSet();
-        long encrypted = countUnmatched(addedEncrypted, removedIds, renamed);
-        long plain = countUnmatched(addedPlain, removedIds, renamed);
-        int deleted = removedIds.length - renamed.cardinality();
-        return counts.setAdded(plain + encrypted)
-                .setRenamed(renamed.cardinality())
-                .setDeleted(deleted)
-                // New encrypted files are harmless unless others have vanished.
-                .setEncrypted(counts.getEncrypted() + Math.min(encrypted, deleted))
-                .build();
-    }
-
-    /** Matches added ids against the sorted {@code removedIds}, marks those in {@code matched}, and counts the rest. */
-    private static long countUnmatched(
-            LongStream.Builder added, long[] removedIds, BitSet matched) {
-        long unmatched = 0;
-        int next = 0;
-        for (long id : added.build().sorted().toArray()) {
-            while (next < removedIds.length && (removedIds[next] < id || matched.get(next))) {
-                next++;
-            }
-            if (next < removedIds.length && removedIds[next] == id) {
-                matched.set(next);
-            } else {
-                unmatched++;
-            }
-        }
-        return unmatched;
+        tally.markPartial();
     }
 }

@@ -109,7 +109,9 @@ class LargeFilesTest {
         ChunkId root = backup().root();
         try (var files = Files.list(jobs.cache)) {
             Path cache =
-                    files.reduce((_, second) -> dir.resolve("only one is expected")).orElseThrow();
+                    files.filter(file -> file.toString().endsWith(".files"))
+                            .findAny()
+                            .orElseThrow();
             byte[] bytes = Files.readAllBytes(cache);
             bytes[bytes.length / 2] ^= 1;
             Files.write(cache, bytes);
