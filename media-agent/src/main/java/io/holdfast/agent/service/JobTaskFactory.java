@@ -108,7 +108,8 @@ final class JobTaskFactory {
                 };
         PieceWriter.Spec piece =
                 PieceWriter.Spec.of(id, backupOrder)
-                        .withScratchFolder(new TempFileFolder(options.dataDir()));
+                        .withScratchFolder(new TempFileFolder(options.dataDir()))
+                        .withWorkers(options.workers());
         ClientKeys keys = options.keys().get();
         Method.Backup backup =
                 new Method.Backup(input, piece, keys, incremental, epoch, backupOrder);

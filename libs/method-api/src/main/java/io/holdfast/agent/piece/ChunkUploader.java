@@ -21,6 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encrypts, batches and uploads one worker's chunks. Chunks are encrypted immediately, since that yields their ids. One request
@@ -152,16 +153,30 @@ final class ChunkUploader implements AutoCloseable {
      * @param before the file's already stored chunks, which are reused instead of encrypted again
      */
     KnownChunk addData(byte[] plain, int offset, int length, PieceWriter.Earlier before) {
+        ByteBuffer fingerprint = fingerprint(plain, offset, length);
+        Reference same = find(fingerprint, before);
+        return same != null
+                ? new KnownChunk(same.withLength(length), fingerprint)
+                : queue(seal(plain, offset, length), fingerprint, length);
+    }
+
+    ByteBuffer fingerprint(byte[] plain, int offset, int length) {
         shared.monitor.checkCancelled();
-        ByteBuffer fingerprint = ByteBuffer.wrap(sealer.fingerprint(plain, offset, length));
+        return ByteBuffer.wrap(sealer.fingerprint(plain, offset, length));
+    }
+
+    /** Returns an equal chunk that is stored or queued; null if none is known. */
+    @Nullable Reference find(ByteBuffer fingerprint, PieceWriter.Earlier before) {
         Reference same = before.find(fingerprint);
-        if (same == null) {
-            same = shared.recentChunks.get(fingerprint);
-        }
-        if (same != null) {
-            return new KnownChunk(same.withLength(length), fingerprint);
-        }
-        ChunkSealer.Sealed sealed = sealer.data(plain, offset, length);
+        return same != null ? same : shared.recentChunks.get(fingerprint);
+    }
+
+    ChunkSealer.Sealed seal(byte[] plain, int offset, int length) {
+        return sealer.data(plain, offset, length);
+    }
+
+    /** Queues a data chunk of {@code length} plain bytes for upload. */
+    KnownChunk queue(ChunkSealer.Sealed sealed, ByteBuffer fingerprint, int length) {
         if (addToBatch(new Waiting(sealed.reference().id(), sealed.frame(), length))) {
             sendReadyNodes();
         }

@@ -55,6 +55,7 @@ public final class PieceWriter {
     private final JobMonitor monitor;
     private final ChunkUploader.Shared uploadState;
     private final PartPieces parts;
+    private final SealerPool sealers;
     private volatile List<Contents> extraContents = List.of();
     private volatile boolean topFolderWritten;
     private volatile Map<String, String> extraCatalogFields = Map.of();
@@ -67,20 +68,36 @@ public final class PieceWriter {
      * @param record the catalog's fields; the writer completes the size and {@code optional}
      * @param beside additional sources to store next to the main source
      * @param scratchFolder holds the {@link ScratchFile}s of long chunk lists
+     * @param workers how many threads seal one large file
      */
     public record Spec(
             UUID job,
             CatalogRecord record,
             Chunking chunking,
             Beside beside,
-            TempFileFolder scratchFolder) {
+            TempFileFolder scratchFolder,
+            int workers) {
+        /** Seals each file on the thread that reads it. */
+        public Spec(
+                UUID job,
+                CatalogRecord record,
+                Chunking chunking,
+                Beside beside,
+                TempFileFolder scratchFolder) {
+            this(job, record, chunking, beside, scratchFolder, 1);
+        }
+
         /** Uses the system's temporary folder for scratch files. */
         public Spec(UUID job, CatalogRecord record, Chunking chunking, Beside beside) {
             this(job, record, chunking, beside, TempFileFolder.ofSystem());
         }
 
         public Spec withScratchFolder(TempFileFolder folder) {
-            return new Spec(job, record, chunking, beside, folder);
+            return new Spec(job, record, chunking, beside, folder, workers);
+        }
+
+        public Spec withWorkers(int count) {
+            return new Spec(job, record, chunking, beside, scratchFolder, count);
         }
 
         /** A piece of one source. */
@@ -163,6 +180,7 @@ public final class PieceWriter {
         this.monitor = monitor;
         this.uploadState = new ChunkUploader.Shared(storage, monitor);
         this.parts = new PartPieces(spec, keys, storage, monitor, notes, uploadState.unsent);
+        this.sealers = new SealerPool(keys, Math.max(0, spec.workers() - 1));
         uploadState.onSent(parts::onSent);
     }
 
@@ -197,6 +215,7 @@ public final class PieceWriter {
             parts.trySave();
             throw e;
         } finally {
+            sealers.close();
             lanes.forEach(Lane::close);
         }
     }
@@ -344,10 +363,15 @@ public final class PieceWriter {
             return small(plain, length, Earlier.NONE);
         }
 
+        /** Returns a pipeline that appends to {@code chunks}, for a source that cuts its own and counts what it reads. */
+        public ChunkPipeline pipeline(List<KnownChunk> chunks) {
+            return new ChunkPipeline(uploader, sealers, chunks);
+        }
+
         /**
          * Chunks and stores a stream, without closing it.
          *
-         * @param chunks receives each chunk as soon as it is cut; see {@link #newList}
+         * @param chunks receives each chunk as soon as it is queued for upload; see {@link #newList}
          * @return the number of bytes read
          * @throws IOException if the stream fails or is too long
          */
@@ -362,13 +386,13 @@ public final class PieceWriter {
                 cutter.reset(source);
             }
             long bytes = 0;
+            ChunkPipeline pipeline = pipeline(chunks);
             while (cutter.next()) {
-                chunks.add(
-                        uploader.addData(
-                                cutter.buffer(), cutter.offset(), cutter.length(), before));
+                pipeline.add(cutter.buffer(), cutter.offset(), cutter.length(), before);
                 bytes += cutter.length();
                 requireSize(bytes);
             }
+            pipeline.finish();
             return bytes;
         }
 

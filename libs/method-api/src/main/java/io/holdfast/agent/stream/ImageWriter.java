@@ -1,6 +1,7 @@
 package io.holdfast.agent.stream;
 
 import io.holdfast.agent.piece.ChunkList;
+import io.holdfast.agent.piece.ChunkPipeline;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.agent.piece.PieceWriter;
@@ -31,6 +32,7 @@ final class ImageWriter {
     private final PieceWriter writer;
     private final PieceWriter.Lane lane;
     private final ChunkList chunks;
+    private final ChunkPipeline pipeline;
     private final List<Hole> holes = new ArrayList<>();
     private final byte[] block = new byte[BLOCK_BYTES];
 
@@ -38,6 +40,7 @@ final class ImageWriter {
         this.writer = writer;
         this.lane = lane;
         this.chunks = lane.newList();
+        this.pipeline = lane.pipeline(chunks);
     }
 
     List<Hole> holes() {
@@ -63,12 +66,13 @@ final class ImageWriter {
                 if (stored.isEmpty() || disk.mayHaveChanged(offset, length)) {
                     storeBlock(disk, offset, length);
                 } else if (old.isPresent()) {
-                    chunks.add(new KnownChunk(old.get(), NO_FINGERPRINT));
+                    pipeline.add(new KnownChunk(old.get(), NO_FINGERPRINT));
                 } else {
                     addZeros(offset, length);
                 }
                 lane.requireSize((long) BLOCK_BYTES * chunks.size());
             }
+            pipeline.finish();
         } catch (UncheckedIOException e) {
             throw PieceWriter.ofSource(e);
         }
@@ -77,11 +81,11 @@ final class ImageWriter {
     private void storeBlock(BlockSource disk, long offset, int length) throws IOException {
         if (disk.mayHaveData(offset, length)) {
             disk.read(offset, block, length);
+            writer.monitor().countRead(length);
             if (!Arrays.equals(block, 0, length, ZEROS, 0, length)) {
-                chunks.add(lane.block(block, length));
+                pipeline.add(block, 0, length, PieceWriter.Earlier.NONE);
                 return;
             }
-            writer.monitor().countRead(length);
         }
         addZeros(offset, length);
     }
@@ -93,7 +97,8 @@ final class ImageWriter {
         } else if (holes.size() < ManifestEntry.MAX_HOLES) {
             holes.add(new Hole(offset, length));
         } else {
-            chunks.add(lane.block(ZEROS, length)); // deduplicated
+            writer.monitor().countRead(length);
+            pipeline.add(ZEROS, 0, length, PieceWriter.Earlier.NONE); // deduplicated
         }
     }
 

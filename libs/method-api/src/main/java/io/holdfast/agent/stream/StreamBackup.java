@@ -130,7 +130,8 @@ public final class StreamBackup {
                 piece.record(),
                 piece.chunking(),
                 this::dumpAll,
-                piece.scratchFolder());
+                piece.scratchFolder(),
+                piece.workers());
     }
 
     private Method.Transfer dumpsOnlyTransfer() {

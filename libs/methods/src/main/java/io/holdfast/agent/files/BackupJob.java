@@ -224,7 +224,8 @@ public final class BackupJob {
                         spec.record(),
                         spec.chunking(),
                         spec.beside(),
-                        new TempFileFolder(spec.cacheFolder()));
+                        new TempFileFolder(spec.cacheFolder()),
+                        spec.workers());
         Set<ChunkId> lostChunks = new HashSet<>();
         for (int pass = 1; pass <= MAX_PASSES; pass++) {
             try (FileCacheLookup known =

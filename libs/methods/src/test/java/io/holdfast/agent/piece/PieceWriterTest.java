@@ -14,8 +14,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import org.junit.jupiter.api.Tag;
@@ -29,6 +32,7 @@ class PieceWriterTest {
     private final FakeStorage storage = new FakeStorage().begin(client);
     private final JobMonitor monitor = new JobMonitor((level, path, text) -> {});
     private final List<ChunkId> noted = new ArrayList<>();
+    private int workers = 4;
 
     @Test
     void aStreamComesBackAsItWas() throws Exception {
@@ -39,6 +43,27 @@ class PieceWriterTest {
             assertThat(StreamSource.read(storage, header -> header.open(keys), piece.header()))
                     .isEqualTo(dump);
         }
+    }
+
+    @Test
+    void aLargeStreamIsSealedByOtherThreadsIntoTheSameChunks() throws Exception {
+        byte[] dump = TestTree.random(1, 70 << 20);
+        Arrays.fill(dump, 30 << 20, 45 << 20, (byte) 0);
+        System.arraycopy(dump, 20 << 20, dump, 50 << 20, 9 << 20);
+        Set<String> threads = new HashSet<>();
+        storage.beforePut =
+                () -> Thread.getAllStackTraces().keySet().forEach(t -> threads.add(t.getName()));
+        var parallel = (PieceWriter.Committed) write(new ByteArrayInputStream(dump));
+        assertThat(threads).contains("sealer-0").doesNotContain("sealer-3");
+        assertThat(
+                        Arrays.equals(
+                                StreamSource.read(
+                                        storage, header -> header.open(keys), parallel.header()),
+                                dump))
+                .isTrue();
+        workers = 1;
+        assertThat(((PieceWriter.Committed) write(new ByteArrayInputStream(dump))).root())
+                .isEqualTo(parallel.root());
     }
 
     @Test
@@ -114,7 +139,8 @@ class PieceWriterTest {
                         "main",
                         Map.of());
         return new PieceWriter(
-                new PieceWriter.Spec(UUID.randomUUID(), record, Chunking.DEFAULT),
+                new PieceWriter.Spec(UUID.randomUUID(), record, Chunking.DEFAULT)
+                        .withWorkers(workers),
                 keys,
                 storage,
                 with,
