@@ -61,7 +61,7 @@ public final class BackupJob {
      * @param sources paths below {@code source}, to which the backup is limited; empty for all of it
      * @param rules what is left out
      * @param mounted folders on which a disk was mounted at the last backup, from its {@link Result#mounted}
-     * @param cacheFolder where file caches and the scratch files of long lists are kept; it must exist
+     * @param cacheFolder where file caches and the scratch files of long lists are kept
      * @param workers threads that read; each holds about 20 MB
      * @param beside additional content of the piece
      */
@@ -212,6 +212,7 @@ public final class BackupJob {
     /** Like {@link #run()}, for a resolved source that is read through a snapshot view. */
     Result run(Path source, SnapshotView view) throws IOException {
         monitor.session(storage);
+        Files.createDirectories(spec.cacheFolder()); // people delete caches
         FileCache.Key cacheKey =
                 new FileCache.Key(
                         keys.domain(), keys.epoch(), spec.chunking(), PathBytes.of(source));

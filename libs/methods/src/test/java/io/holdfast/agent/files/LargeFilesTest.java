@@ -105,6 +105,12 @@ class LargeFilesTest {
     }
 
     @Test
+    void aDeletedCacheFolderIsMadeAgain() throws Exception {
+        Files.delete(jobs.cache);
+        assertRestores(backup());
+    }
+
+    @Test
     void aDamagedListInTheCacheIsNotUsed() throws Exception {
         ChunkId root = backup().root();
         try (var files = Files.list(jobs.cache)) {
