@@ -10,8 +10,11 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 
-/** Threads that seal the chunks of a backup's large files. Each is started on first use, and holds up to 14 MB. Thread-safe. */
+/** Threads that seal the chunks of a backup's large files. Each is started on first use, and holds up to 8 MB. Thread-safe. */
 final class SealerPool implements AutoCloseable {
+    /** Longer chunks are rare, and each thread's buffers would grow to their size. */
+    private static final int MAX_CHUNK_BYTES = 3 << 19;
+
     private final ClientKeys keys;
     private final int size;
     private final Semaphore permits;
@@ -38,9 +41,9 @@ final class SealerPool implements AutoCloseable {
         return size;
     }
 
-    /** Starts to seal a copy of the bytes. Empty if every thread is busy. */
+    /** Starts to seal a copy of the bytes. Empty if they are too many, or every thread is busy. */
     Optional<CompletableFuture<ChunkSealer.Sealed>> trySeal(byte[] plain, int offset, int length) {
-        if (!permits.tryAcquire()) {
+        if (length > MAX_CHUNK_BYTES || !permits.tryAcquire()) {
             return Optional.empty();
         }
         Slot slot = Optional.ofNullable(idle.poll()).orElseGet(Slot::new);
