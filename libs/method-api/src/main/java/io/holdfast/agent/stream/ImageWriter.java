@@ -73,6 +73,7 @@ final class ImageWriter {
                 lane.requireSize((long) BLOCK_BYTES * chunks.size());
             }
             pipeline.finish();
+            lane.requireSize((long) BLOCK_BYTES * chunks.size()); // with the last sealed blocks
         } catch (UncheckedIOException e) {
             throw PieceWriter.ofSource(e);
         }
