@@ -13,6 +13,8 @@ public enum EndReason {
     STORAGE_UNREACHABLE,
     /** A site change or a roaming client going offline ended the job, which will be retried. */
     INTERRUPTED,
+    /** A warm copy was not updated, because somebody else uses its target or has written to it. */
+    TARGET_IN_USE,
     /** Any other reason; the message says which. */
     OTHER;
 

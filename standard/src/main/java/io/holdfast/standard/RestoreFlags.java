@@ -1,0 +1,21 @@
+package io.holdfast.standard;
+
+/** The flags in a restore's output that nodes set and methods read. */
+public final class RestoreFlags {
+    /** Removes from the target what the backup does not have. */
+    public static final String DELETE = "delete";
+
+    /** Updates a warm copy, which stays ready for the next backup. A restore without this flag hands the copy over. */
+    public static final String WARM = "warm";
+
+    /** Starts the restored guest as early as possible. */
+    public static final String START = "start";
+
+    /** Starts the data in isolation and discards it. The target and its warm copy stay as they are. */
+    public static final String TEST = "test";
+
+    /** The phase of a restore with {@link #START} from the moment that its guest runs. */
+    public static final String GUEST_RUNNING_PHASE = "guest runs";
+
+    private RestoreFlags() {}
+}
