@@ -93,7 +93,10 @@ public final class WarmCopy implements AutoCloseable {
                 }
             }
             return Optional.of(
-                    new State(json.uuid("piece"), Boolean.parseBoolean(json.string("complete")), notes));
+                    new State(
+                            json.uuid("piece"),
+                            Boolean.parseBoolean(json.string("complete")),
+                            notes));
         } catch (NoSuchFileException | FormatException e) {
             return Optional.empty();
         }
@@ -115,7 +118,8 @@ public final class WarmCopy implements AutoCloseable {
         if (!Files.isDirectory(folder)) {
             Files.createDirectories(
                     folder,
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+                    PosixFilePermissions.asFileAttribute(
+                            PosixFilePermissions.fromString("rwx------")));
             DurableFile.syncParent(folder);
             DurableFile.syncParent(folder.resolveSibling(""));
         }
