@@ -194,7 +194,7 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
 
     /** A saved guest counts: its memory would be resumed over other disks, and corrupt them. */
     private boolean isInUse(String uuid) throws IOException {
-        return host.virsh("list", "--uuid").contains(uuid) || host.savedGuests().contains(uuid);
+        return host.isActive(uuid) || host.savedGuests().contains(uuid);
     }
 
     private Path newFile(String part, String extension) {

@@ -85,7 +85,7 @@ final class GuestSnapshot implements AutoCloseable {
     }
 
     private boolean isPaused() throws IOException {
-        return !host.virsh("domstate", uuid).equals("running");
+        return !host.state(uuid).equals(LibvirtHost.RUNNING);
     }
 
     private void freeze() throws IOException {

@@ -14,13 +14,19 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.locks.LockSupport;
 
 /** This machine's libvirt, through {@code virsh}, with the settings of {@code libvirt.conf} in the agent's folder. */
 final class LibvirtHost {
     /** The folder of libvirt's own files, as libvirt names it. */
     static final Path STATE_FOLDER = Path.of("/var/lib/libvirt");
 
+    /** The {@link #state} of a guest that executes. */
+    static final String RUNNING = "running";
+
     private static final String SETTINGS_FILE = "libvirt.conf";
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private final Path settingsFile;
     private final Map<String, String> settings;
@@ -79,6 +85,33 @@ final class LibvirtHost {
                 .filter(words -> words.length == 2 && words[1].equals(name))
                 .map(words -> words[0])
                 .findFirst();
+    }
+
+    String requireGuestUuid(String name) throws IOException {
+        return findGuestUuid(name)
+                .orElseThrow(() ->
+                        new JobFailed(
+                                "This host has no guest %s. See: virsh list --all"
+                                        .formatted(name)));
+    }
+
+    /** Whether a guest has a QEMU process, as a running or paused one does. */
+    boolean isActive(String uuid) throws IOException {
+        return virsh("list", "--uuid").contains(uuid);
+    }
+
+    /** A guest's state as libvirt names it. */
+    String state(String uuid) throws IOException {
+        return virsh("domstate", uuid);
+    }
+
+    /** Waits between two polls of libvirt. */
+    static void pause(JobMonitor monitor) {
+        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        monitor.checkCancelled();
+        if (Thread.currentThread().isInterrupted()) {
+            throw new CancellationException("the agent is stopping");
+        }
     }
 
     /** The UUIDs of the guests whose memory is saved, and resumed at their next start. */

@@ -72,12 +72,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
         }
         return dump -> {
             LibvirtHost host = new LibvirtHost(home);
-            String uuid =
-                    host.findGuestUuid(name)
-                            .orElseThrow(() ->
-                                    new JobFailed(
-                                            "This host has no guest %s. See: virsh list --all"
-                                                    .formatted(name)));
+            String uuid = host.requireGuestUuid(name);
             if (!BUSY_GUESTS.add(uuid)) {
                 throw new JobFailed(
                         "Another job is backing up guest " + name + ". Wait until it finishes");

@@ -1,0 +1,63 @@
+package io.holdfast.agent.disk;
+
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/** Starts and shuts down the libvirt guests of this host. */
+public final class GuestPower {
+    /** A guest that is still booting misses the request, so it is repeated. */
+    private static final Duration REQUEST_INTERVAL = Duration.ofSeconds(5);
+
+    private GuestPower() {}
+
+    /**
+     * Asks a guest to shut down, and waits until it is off. Never forces it off.
+     *
+     * @param home the agent's folder
+     * @throws JobFailed if there is no such guest, or it still runs after the timeout
+     */
+    public static void shutDown(Path home, String name, Duration timeout, JobMonitor monitor)
+            throws IOException {
+        LibvirtHost host = new LibvirtHost(home);
+        String uuid = host.requireGuestUuid(name);
+        long start = System.nanoTime();
+        Duration nextRequest = Duration.ZERO;
+        while (host.isActive(uuid)) {
+            Duration waited = Duration.ofNanos(System.nanoTime() - start);
+            if (waited.compareTo(nextRequest) >= 0) {
+                var _ = host.tryVirsh("shutdown", uuid); // fails if the guest has just stopped
+                nextRequest = waited.plus(REQUEST_INTERVAL);
+            } else if (waited.compareTo(timeout) >= 0) {
+                throw new JobFailed(
+                        "Guest %s has not shut down within %d s, and is %s. Shut it down from inside, or force it off with: virsh destroy '%s'"
+                                .formatted(name, timeout.toSeconds(), host.state(uuid), name));
+            }
+            LibvirtHost.pause(monitor);
+        }
+        monitor.say("libvirt", "guest " + name + " is shut off");
+    }
+
+    /**
+     * Starts a guest unless it runs.
+     *
+     * @param home the agent's folder
+     * @throws JobFailed if there is no such guest, or it is paused or cannot start
+     */
+    public static void start(Path home, String name, JobMonitor monitor) throws IOException {
+        LibvirtHost host = new LibvirtHost(home);
+        String uuid = host.requireGuestUuid(name);
+        if (!host.isActive(uuid)) {
+            host.virsh("start", uuid);
+        }
+        String state = host.state(uuid);
+        if (!state.equals(LibvirtHost.RUNNING)) {
+            throw new JobFailed(
+                    "Guest %s is %s instead of running. See: virsh domstate --reason '%s'"
+                            .formatted(name, state, name));
+        }
+        monitor.say("libvirt", "guest " + name + " runs");
+    }
+}
