@@ -589,6 +589,13 @@ class CommandTest {
         assertThat(asked("restore", "crit:/home", "--target", "/t", "--numeric-owners").code())
                 .isZero();
         assertThat(LOCAL.asked).anyMatch(a -> a.startsWith("restore") && a.contains(" numeric"));
+        assertThat(asked("restore", "crit:/home", "--target", "/t", "--start").err())
+                .contains("/t is not one", "libvirt://NAME");
+        assertThat(
+                        asked("restore", "crit:/home", "--target", "libvirt://a?trusted", "--start")
+                                .code())
+                .isZero();
+        assertThat(LOCAL.asked).anyMatch(a -> a.contains("libvirt://a?trusted,start"));
         assertThat(r.err()).doesNotContain("skipped");
         UUID lacking = new UUID(7, 7);
         LOCAL.newerPieces = List.of(FakeNodeApi.pieceWith(lacking, Map.of("lacks", "/home/docs")));

@@ -14,7 +14,9 @@ import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.TimeOptions;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreFlags;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.WalSource;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -116,6 +118,19 @@ public final class RestoreCommand extends ApiCommand {
     private @Nullable String overwrite;
 
     @Option(
+            names = "--delete",
+            description =
+                    "Remove what the backup does not have, except what it excluded or could not read. Needs --overwrite changed or always.")
+    @SuppressWarnings("UnusedVariable")
+    private boolean delete;
+
+    @Option(
+            names = "--start",
+            description =
+                    "Start the guest at once. Its disks are copied from the backup while it runs.")
+    private boolean start;
+
+    @Option(
             names = {"-n", "--dry-run"},
             description =
                     "Only show what would be restored, replaced and kept; the job's log names each file that would be replaced.")
@@ -170,7 +185,7 @@ public final class RestoreCommand extends ApiCommand {
                                 .truncatedTo(ChronoUnit.SECONDS);
         requireConsistentUntil(moment);
         BackupSelection choice = select(cluster, moment);
-        String into = resolveTarget(choice, moment);
+        String into = withStartFlag(resolveTarget(choice, moment));
         UUID piece = choice.piece().piece();
         String client = targetClient == null ? choice.piece().client().toString() : targetClient;
         List<String> paths =
@@ -262,6 +277,22 @@ public final class RestoreCommand extends ApiCommand {
         List<Identifier.Param> params = new ArrayList<>(named.params());
         params.add(Identifier.keyValue("until", moment.toString()));
         return new Source(named.method(), named.what(), params).toString();
+    }
+
+    private String withStartFlag(String into) {
+        if (!start) {
+            return into;
+        }
+        if (!into.startsWith(SourceKind.LIBVIRT.method() + "://")) {
+            throw CliException.usage(
+                    "--start starts a guest, but " + into + " is not one; nothing was restored.",
+                    "Write --target libvirt://NAME, or omit --start.");
+        }
+        Source guest = Source.parse(into);
+        List<Identifier.Param> params = new ArrayList<>(guest.params());
+        params.remove(Identifier.positional(RestoreFlags.START));
+        params.add(Identifier.positional(RestoreFlags.START));
+        return new Source(guest.method(), guest.what(), params).toString();
     }
 
     /** Warns if the client has a newer backup that only a lost site is known to have. */
