@@ -8,6 +8,9 @@ public final class RestoreFlags {
     /** Updates a warm copy, which stays ready for the next backup. A restore without this flag hands the copy over. */
     public static final String WARM = "warm";
 
+    /** The target of a restore of files is the path of what is restored, also if that is a file. */
+    public static final String IN_PLACE = "in-place";
+
     /** Starts the restored guest as early as possible. */
     public static final String START = "start";
 

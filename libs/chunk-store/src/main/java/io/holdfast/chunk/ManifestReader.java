@@ -10,6 +10,7 @@ import com.google.protobuf.WireFormat;
 import io.holdfast.chunk.proto.v2.Entry;
 import io.holdfast.chunk.proto.v2.Node;
 import io.holdfast.chunk.proto.v2.NodeIndex;
+import io.holdfast.chunk.proto.v2.Omitted;
 import io.holdfast.chunk.proto.v2.Part;
 import io.holdfast.chunk.proto.v2.Xattr;
 import io.holdfast.standard.FormatException;
@@ -172,11 +173,22 @@ public final class ManifestReader {
     public RootNotes rootNotes(Reference root) throws IOException {
         Node node = readNode(root).body();
         return new RootNotes(
-                node.getOmissionsList().stream()
+                decodeOmissions(node.getOmissionsList()),
+                List.copyOf(node.getTreeMethodsList()),
+                Optional.of(node.getExclusions())
+                        .filter(_ -> node.hasExclusions())
                         .map(stored ->
-                                Omission.of(stored.getPath().toByteArray(), stored.getReason()))
-                        .toList(),
-                List.copyOf(node.getTreeMethodsList()));
+                                new Exclusions(
+                                        stored.getPatternsList(),
+                                        stored.getCaches(),
+                                        stored.getLargerThan(),
+                                        decodeOmissions(stored.getSkippedList()))));
+    }
+
+    private static List<Omission> decodeOmissions(List<Omitted> omitted) {
+        return omitted.stream()
+                .map(stored -> Omission.of(stored.getPath().toByteArray(), stored.getReason()))
+                .toList();
     }
 
     /** Validates a node of any kind, including its entries, and returns its children. Reads no other node. */

@@ -7,6 +7,7 @@ import io.holdfast.chunk.proto.v2.Directory;
 import io.holdfast.chunk.proto.v2.Entry;
 import io.holdfast.chunk.proto.v2.Node;
 import io.holdfast.chunk.proto.v2.NodeIndex;
+import io.holdfast.chunk.proto.v2.Omitted;
 import io.holdfast.chunk.proto.v2.Part;
 import io.holdfast.chunk.proto.v2.Sent;
 import io.holdfast.chunk.proto.v2.Xattr;
@@ -135,12 +136,25 @@ public final class ManifestWriter {
             throw new IllegalArgumentException("The root of a piece has an empty name, not " + top);
         }
         Node.Builder root = Node.newBuilder().addAllTreeMethods(notes.treeMethods());
-        for (Omission omission : notes.omissions()) {
-            root.addOmissionsBuilder()
-                    .setPath(ByteString.copyFrom(omission.pathBytes()))
-                    .setReason(omission.reason());
-        }
+        root.addAllOmissions(encode(notes.omissions()));
+        notes.exclusions()
+                .ifPresent(exclusions ->
+                        root.getExclusionsBuilder()
+                                .addAllPatterns(exclusions.patterns())
+                                .setCaches(exclusions.caches())
+                                .setLargerThan(exclusions.largerThan())
+                                .addAllSkipped(encode(exclusions.skipped())));
         return writeEntries(List.of(top), root.build());
+    }
+
+    private static List<Omitted> encode(List<Omission> omissions) {
+        return omissions.stream()
+                .map(omission ->
+                        Omitted.newBuilder()
+                                .setPath(ByteString.copyFrom(omission.pathBytes()))
+                                .setReason(omission.reason())
+                                .build())
+                .toList();
     }
 
     /**

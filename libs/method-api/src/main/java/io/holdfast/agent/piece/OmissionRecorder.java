@@ -37,14 +37,12 @@ public final class OmissionRecorder {
         }
     }
 
-    OmissionRecorder() {}
-
     /** Sets the folder of the piece to which later paths are relative; empty for the root. */
     public synchronized void setBaseFolder(String path) {
         folder = new String(path.getBytes(UTF_8), ISO_8859_1);
     }
 
-    synchronized void add(byte[] path, String reason) {
+    public synchronized void add(byte[] path, String reason) {
         String whole = folder + "/" + new String(path, ISO_8859_1);
         boolean tooLong = whole.length() > MAX_PATH_BYTES;
         Omission omission =
@@ -68,7 +66,7 @@ public final class OmissionRecorder {
     }
 
     /** Returns the omissions sorted, so that the root of an unchanged backup does not depend on thread timing. */
-    synchronized List<Omission> list() {
+    public synchronized List<Omission> list() {
         return Stream.concat(
                         listed.stream(), overflowByFolder.values().stream().map(Overflow::summary))
                 .sorted(Comparator.comparing(Omission::path).thenComparing(Omission::reason))

@@ -5,6 +5,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.Chunker;
 import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.Exclusions;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestWriter;
 import io.holdfast.chunk.PieceHeader;
@@ -60,6 +61,7 @@ public final class PieceWriter {
     private volatile boolean topFolderWritten;
     private volatile Map<String, String> extraCatalogFields = Map.of();
     private final Set<String> treeMethods = new ConcurrentSkipListSet<>();
+    private Optional<Exclusions> exclusions = Optional.empty();
     private final List<Lane> lanes = new CopyOnWriteArrayList<>();
 
     /**
@@ -243,8 +245,13 @@ public final class PieceWriter {
         treeMethods.add(nameAndVersion);
     }
 
+    /** Sets the {@link RootNotes#exclusions}, before the source returns its contents. */
+    public void setExclusions(Exclusions value) {
+        exclusions = Optional.of(value);
+    }
+
     private RootNotes rootNotes() {
-        return new RootNotes(monitor.omissions().list(), List.copyOf(treeMethods));
+        return new RootNotes(monitor.omissions().list(), List.copyOf(treeMethods), exclusions);
     }
 
     public JobMonitor monitor() {

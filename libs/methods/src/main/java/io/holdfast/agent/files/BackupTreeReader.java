@@ -5,10 +5,12 @@ import com.google.common.collect.Lists;
 import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.OmissionRecorder;
 import io.holdfast.agent.piece.PartPieces;
 import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.agent.piece.ScratchFile;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.Exclusions;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestWriter;
@@ -100,6 +102,9 @@ final class BackupTreeReader implements PieceWriter.Source {
     private final LongAdder unchangedCount = new LongAdder();
     private final LongAdder excludedCount = new LongAdder();
 
+    /** What is excluded for a reason that its name does not show. An exact restore must not remove it. */
+    private final OmissionRecorder skipped = new OmissionRecorder();
+
     /** The sorted listings of sliced folders that are not yet written. */
     private final Map<FolderInProgress, ScratchFile> sortedNames = new ConcurrentHashMap<>();
 
@@ -164,6 +169,13 @@ final class BackupTreeReader implements PieceWriter.Source {
                 throw new JobFailed(
                         "Source " + source + " could not be read; nothing was backed up");
             }
+            FileScanner.Rules rules = spec.rules();
+            writer.setExclusions(
+                    new Exclusions(
+                            rules.exclude(),
+                            rules.excludeCaches(),
+                            rules.excludeLarger(),
+                            skipped.list()));
             return new PieceWriter.Contents(entry, sourceBytes.sum(), fileCount.sum());
         } finally {
             workers.forEach(Worker::close);
@@ -262,6 +274,11 @@ final class BackupTreeReader implements PieceWriter.Source {
         }
         folder.add(entry);
         return true;
+    }
+
+    private void skip(byte[] path, String reason) {
+        monitor.info(path, reason);
+        skipped.add(path, "");
     }
 
     private void countFile(FolderInProgress folder, byte[] name) {
@@ -366,7 +383,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                     && !sources.leadsToInclude(path)
                     && listing.hasCacheTag()
                     && scanner.isCache(open(path))) {
-                monitor.info(path, "is marked as a cache by its CACHEDIR.TAG, and skipped");
+                skip(path, "is marked as a cache by its CACHEDIR.TAG, and skipped");
                 excludedCount.add(listing.count() - 1);
                 return FileScanner::isCacheTag;
             }
@@ -466,14 +483,14 @@ final class BackupTreeReader implements PieceWriter.Source {
                 FileScanner.Stat stat =
                         view.stat(relative, folder.stat, scanner.stat(open(path), name));
                 if (BtrfsSnapshotManager.isSnapshotFolder(name, stat)) {
-                    monitor.info(relative, "skipped: agents keep their snapshots here");
+                    skip(relative, "skipped: agents keep their snapshots here");
                     return;
                 }
                 switch (stat.type()) {
                     case DIRECTORY -> processSubfolder(folder, relative, name, stat);
                     case FILE -> {
                         if (scanner.isTooLarge(stat)) {
-                            monitor.info(relative, "skipped: it has " + stat.size() + " bytes");
+                            skip(relative, "skipped: it has " + stat.size() + " bytes");
                             excludedCount.increment();
                         } else {
                             processRegularFile(folder, name, stat, cached);
@@ -530,7 +547,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                             : scanner.mountSkipReason(open(below));
             folder.pendingCount.incrementAndGet();
             if (!barrier.isEmpty()) {
-                monitor.info(relative, barrier);
+                skip(relative, barrier);
                 completeEntry(below);
                 return;
             }

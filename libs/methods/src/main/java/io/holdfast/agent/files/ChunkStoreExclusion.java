@@ -50,6 +50,10 @@ final class ChunkStoreExclusion {
         return name -> !STORE_ENTRIES.contains(new String(name, UTF_8));
     }
 
+    static boolean isStore(FolderHandles folders, byte[] path) {
+        return readIncarnation(folders, path).isPresent();
+    }
+
     private static Optional<String> readIncarnation(FolderHandles folders, byte[] path) {
         try (OpenFile marker = OpenFile.open(folders.open(path), MARKER)) {
             Matcher text = MARKER_TEXT.matcher(new String(marker.data().readNBytes(100), UTF_8));

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * is complete and has its attributes. One for each thread; not thread-safe.
  */
 final class FileContentWriter implements AutoCloseable {
-    private static final String DAMAGED_SUFFIX = ".holdfast-damaged";
+    static final String DAMAGED_SUFFIX = ".holdfast-damaged";
     private static final int MAX_CHUNKS_PER_FETCH = 1024;
     private static final int MIN_HOLE_BYTES = 64 << 10;
     private static final byte[] ZEROS = new byte[1 << 20];

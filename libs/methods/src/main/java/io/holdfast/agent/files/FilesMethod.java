@@ -2,14 +2,20 @@ package io.holdfast.agent.files;
 
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.piece.WarmCopy;
 import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
+import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreFlags;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.File;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -40,7 +46,7 @@ public final class FilesMethod implements Method {
     private final InstantSource clock;
 
     /**
-     * @param cacheFolder an existing folder for the file caches
+     * @param cacheFolder an existing folder for the file caches, directly in the agent's folder for data
      * @param workers threads per job
      */
     public FilesMethod(String version, Path cacheFolder, int workers, InstantSource clock) {
@@ -70,7 +76,14 @@ public final class FilesMethod implements Method {
         // The node copies all except numeric-owners and unprivileged into the order's fields; copy
         // and program are for owners' copies.
         return new Parameters(
-                List.of("overwrite", "dry-run", NUMERIC_OWNERS_FLAG, UNPRIVILEGED_FLAG),
+                List.of(
+                        "overwrite",
+                        "dry-run",
+                        NUMERIC_OWNERS_FLAG,
+                        UNPRIVILEGED_FLAG,
+                        RestoreFlags.DELETE,
+                        RestoreFlags.WARM,
+                        RestoreFlags.IN_PLACE),
                 List.of("overwrite", "from", "include", "without", "copy", "program"));
     }
 
@@ -153,37 +166,85 @@ public final class FilesMethod implements Method {
                     "Refused target '" + target + "': it is not an absolute path",
                     "Name an absolute path");
         }
-        RestoreJob.Spec spec =
-                new RestoreJob.Spec(
-                        id,
-                        restore.piece(),
-                        restore.header(),
-                        target.getBytes(StandardCharsets.UTF_8),
-                        order.getFrom(),
-                        order.getIncludeList(),
-                        overwriteMode(order),
-                        output.has(NUMERIC_OWNERS_FLAG),
-                        output.has(UNPRIVILEGED_FLAG),
-                        isForeign(order),
-                        workers);
+        Overwrite overwrite = overwriteMode(order);
+        TargetSync.Mode mode = syncMode(output, overwrite);
         return (storage, monitor) -> {
+            String folder =
+                    output.has(RestoreFlags.IN_PLACE) && isSingleFile(restore, storage)
+                            ? RestoreRoot.normalize(target.replaceFirst("[^/]+/*$", ""))
+                            : target;
+            RestoreJob.Spec spec =
+                    new RestoreJob.Spec(
+                            id,
+                            restore.piece(),
+                            restore.header(),
+                            folder.getBytes(StandardCharsets.UTF_8),
+                            order.getFrom(),
+                            order.getIncludeList(),
+                            mode.isWarm() ? Overwrite.CHANGED : overwrite,
+                            output.has(NUMERIC_OWNERS_FLAG),
+                            output.has(UNPRIVILEGED_FLAG),
+                            isForeign(order),
+                            workers);
             // The folder for owners' copies is an administrator's choice, and nothing else is
             // restored above it.
             if (spec.foreign() && output.param("copy").isEmpty()) {
                 TargetSymlinkTrace.requireNoSymlinks(spec.target());
             }
+            Path home = cacheFolder.resolveSibling("");
+            String name = RestoreRoot.normalize(target);
+            TargetSync.Options sync =
+                    mode != TargetSync.Mode.ADD || WarmCopy.exists(home, name)
+                            ? new TargetSync.Options(mode, home, name)
+                            : null;
             if (order.getDryRun()) {
                 RestorePreview.Result seen =
-                        new RestorePreview(spec, restore.key(), storage, monitor).run();
+                        new RestorePreview(spec, restore.key(), storage, monitor, sync).run();
                 return withCautions(
-                        outcome(seen, target), order, seen.privileged(), seen.symlinkNotice());
+                        outcome(seen, folder, monitor.warnings()),
+                        order,
+                        seen.privileged(),
+                        seen.symlinkNotice());
             }
             if (order.hasGrant()) {
-                RestoreSpaceBudget.enforceReserve(target, monitor);
+                RestoreSpaceBudget.enforceReserve(folder, monitor);
             }
-            RestoreJob.Result done = new RestoreJob(spec, restore.key(), storage, monitor).run();
-            return withCautions(outcome(done), order, done.privileged(), done.symlinkNotice());
+            RestoreJob.Result done =
+                    new RestoreJob(spec, restore.key(), storage, monitor, sync).run();
+            return withCautions(
+                    withRemovals(outcome(done), done.removed()),
+                    order,
+                    done.privileged(),
+                    done.symlinkNotice());
         };
+    }
+
+    private static TargetSync.Mode syncMode(Identifier output, Overwrite overwrite) {
+        if (output.has(RestoreFlags.WARM)) {
+            return overwrite == Overwrite.ALWAYS
+                    ? TargetSync.Mode.WARM_OVERWRITE
+                    : TargetSync.Mode.WARM;
+        }
+        return output.has(RestoreFlags.DELETE) ? TargetSync.Mode.DELETE : TargetSync.Mode.ADD;
+    }
+
+    private static boolean isSingleFile(Restore restore, JobStorage storage) throws IOException {
+        try (PieceReader piece = PieceReader.open(storage, restore.key(), restore.header())) {
+            return piece.entry(restore.order().getFrom())
+                    .filter(entry -> entry.type() != ManifestEntry.Type.DIRECTORY)
+                    .isPresent();
+        }
+    }
+
+    private static Outcome.Builder withRemovals(Outcome.Builder outcome, long removed) {
+        return removed == 0
+                ? outcome
+                : outcome.setMessage(
+                        "Files and folders removed, because the backup does not have them: "
+                                + removed
+                                + (outcome.getMessage().isEmpty()
+                                        ? ""
+                                        : ". " + outcome.getMessage()));
     }
 
     private static boolean isForeign(RestoreOrder order) {
@@ -250,9 +311,16 @@ public final class FilesMethod implements Method {
         return "";
     }
 
-    private static Outcome.Builder outcome(RestorePreview.Result result, String target) {
+    private static Outcome.Builder outcome(
+            RestorePreview.Result result, String target, int warnings) {
         return Outcome.newBuilder()
-                .setState(result.errors() > 0 ? Outcome.State.FAILED : Outcome.State.COMPLETED)
+                .setState(
+                        result.errors() > 0
+                                ? Outcome.State.FAILED
+                                : warnings > 0
+                                        ? Outcome.State.COMPLETED_WITH_WARNINGS
+                                        : Outcome.State.COMPLETED)
+                .setWarnings(warnings)
                 .setMessage(
                         result.summary()
                                 + freeSpaceMessage(target)

@@ -93,6 +93,11 @@ final class IncludeFilter {
                         || includes.stream().anyMatch(want -> isAtOrBelow(path, want)));
     }
 
+    /** Whether the path is an include path or a bound itself. */
+    boolean isStart(byte[] path) {
+        return isIncludePath(path) || bounds.stream().anyMatch(bound -> Arrays.equals(bound, path));
+    }
+
     boolean isIncludePath(byte[] path) {
         return indexOf(path) >= 0;
     }

@@ -9,6 +9,20 @@ import org.jspecify.annotations.Nullable;
 final class OverwriteCheck {
     private OverwriteCheck() {}
 
+    /** Compares an existing file with an entry of the same type, size and time. */
+    interface Comparison {
+        boolean isSame(ManifestEntry entry, int folderFd, TreePath at, FileScanner.Stat stat)
+                throws IOException;
+
+        /** @param sync null for a restore that only compares content */
+        static Comparison of(
+                ContentComparer comparer, @Nullable TargetSync sync, OwnerMapper owners) {
+            Comparison content =
+                    (entry, folderFd, at, _) -> comparer.hasSameContent(entry, folderFd, at.name());
+            return sync == null ? content : sync.comparison(content, owners);
+        }
+    }
+
     /** Does not follow symlinks. */
     static FileScanner.@Nullable Stat statOrNull(FolderHandles folders, byte[] path)
             throws Posix.Failure {
@@ -36,7 +50,7 @@ final class OverwriteCheck {
             FolderHandles folders,
             HardLinkIndex hardLinks,
             OwnerMapper owners,
-            ContentComparer comparer)
+            Comparison comparison)
             throws IOException {
         FileScanner.Stat existing = statOrNull(folders, treePath.bytes());
         if (existing == null || !shouldKeep(mode, backup, existing)) {
@@ -49,10 +63,11 @@ final class OverwriteCheck {
         }
         boolean linkable = backup.hardlink() != 0 && isLinkable(backup, existing, owners);
         if ((linkable || mode == Overwrite.CHANGED)
-                && !comparer.hasSameContent(
+                && !comparison.isSame(
                         backup,
                         folders.open(RestoreFolderManager.parent(treePath.bytes())),
-                        treePath.name())) {
+                        treePath,
+                        existing)) {
             return mode != Overwrite.CHANGED;
         }
         if (linkable) {
@@ -86,7 +101,7 @@ final class OverwriteCheck {
     }
 
     /** Compares type, modification time and, for a regular file, size. */
-    private static boolean looksUnchanged(ManifestEntry backup, FileScanner.Stat existing)
+    static boolean looksUnchanged(ManifestEntry backup, FileScanner.Stat existing)
             throws IOException {
         return existing.type() == backup.type()
                 && existing.modified().equals(backup.attributes().modified())

@@ -11,6 +11,7 @@ import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Restores a data piece, or selected paths, into a folder. One thread walks the manifest ({@link RestoreTreeWriter}); others read chunks
@@ -54,6 +55,7 @@ public final class RestoreJob {
     private final JobMonitor monitor;
     private final TargetSymlinkTrace symlinkTrace = new TargetSymlinkTrace();
     private final SharedRestoreContext context;
+    private final TargetSync.@Nullable Options syncOptions;
 
     /**
      * What to restore, and where to.
@@ -125,10 +127,21 @@ public final class RestoreJob {
             int warnings,
             long firstByteMillis,
             PrivilegedFileCounts privileged,
-            String symlinkNotice) {}
+            String symlinkNotice,
+            long removed) {}
 
     /** The time to first byte is measured from this call. */
     public RestoreJob(Spec spec, PieceKey key, FrameSource storage, JobMonitor monitor) {
+        this(spec, key, storage, monitor, null);
+    }
+
+    RestoreJob(
+            Spec spec,
+            PieceKey key,
+            FrameSource storage,
+            JobMonitor monitor,
+            TargetSync.@Nullable Options syncOptions) {
+        this.syncOptions = syncOptions;
         this.spec = spec;
         this.key = key;
         this.storage = storage;
@@ -152,6 +165,7 @@ public final class RestoreJob {
     public Result run() throws IOException {
         monitor.phase("restore");
         PrivilegedFileCounts privileged;
+        long removed = 0;
         try (PieceReader piece =
                 PieceReader.open(storage, key, spec.pieceHeader(), monitor::checkCancelled)) {
             UUID found = piece.header().record().piece();
@@ -162,17 +176,37 @@ public final class RestoreJob {
             }
             RestoreRoot start = RestoreRoot.of(piece, spec);
             int fd = openTarget();
-            try {
+            try (TargetSync sync =
+                    syncOptions == null
+                            ? null
+                            : new TargetSync(syncOptions, spec, piece, start, fd, monitor)) {
                 if (!symlinkTrace.symlinkNotice().isEmpty()) {
                     // Logged now, because a failed restore has no result to report it in.
                     monitor.info(spec.target(), symlinkTrace.symlinkNotice());
                 }
                 EmptyTargetCheck.check(fd, spec, piece, start);
+                if (sync != null) {
+                    sync.check();
+                    sync.begin();
+                    monitor.phase("restore");
+                }
                 privileged =
                         new RestoreTreeWriter(
-                                        context, storage, piece, fd, isBlank(fd), start.include())
+                                        context,
+                                        storage,
+                                        piece,
+                                        fd,
+                                        isBlank(fd),
+                                        start.include(),
+                                        sync)
                                 .run(start.top());
                 context.pendingFsyncs().sync(fd, spec.target(), symlinkTrace.isNew());
+                // After an error, a file that the backup lacks may be the only copy of one that it
+                // could not restore.
+                if (sync != null && monitor.errors() == 0) {
+                    sync.finish();
+                    removed = sync.removed();
+                }
             } finally {
                 Posix.close(fd);
             }
@@ -185,7 +219,8 @@ public final class RestoreJob {
                 monitor.warnings(),
                 context.firstByteMillis(),
                 privileged,
-                symlinkTrace.symlinkNotice());
+                symlinkTrace.symlinkNotice(),
+                removed);
     }
 
     private int openTarget() throws IOException {

@@ -27,6 +27,8 @@ public final class RestorePreview {
     private final OwnerMapper ownerMapper;
     private final HardLinkIndex firstNames = new HardLinkIndex();
     private PrivilegedFileCounts privileged = PrivilegedFileCounts.NONE;
+    private final TargetSync.@Nullable Options syncOptions;
+    private @Nullable TargetSync sync;
     private long created;
     private long replaced;
     private long kept;
@@ -48,21 +50,35 @@ public final class RestorePreview {
             long bytes,
             int errors,
             PrivilegedFileCounts privileged,
-            String symlinkNotice) {
+            String symlinkNotice,
+            long removed) {
         public String summary() {
             return String.format(
                     Locale.ROOT,
-                    "Would restore %,d files of %,d bytes: %,d new, %,d in place of what is there; %,d stay as they are. Nothing was written",
+                    "Would restore %,d files of %,d bytes: %,d new, %,d in place of what is there; %,d stay as they are%s. Nothing was written",
                     created + replaced,
                     bytes,
                     created,
                     replaced,
-                    kept);
+                    kept,
+                    removed == 0
+                            ? ""
+                            : String.format(Locale.ROOT, "; %,d would be removed", removed));
         }
     }
 
     public RestorePreview(
             RestoreJob.Spec spec, PieceKey key, FrameSource storage, JobMonitor monitor) {
+        this(spec, key, storage, monitor, null);
+    }
+
+    RestorePreview(
+            RestoreJob.Spec spec,
+            PieceKey key,
+            FrameSource storage,
+            JobMonitor monitor,
+            TargetSync.@Nullable Options syncOptions) {
+        this.syncOptions = syncOptions;
         this.spec = spec;
         this.key = key;
         this.storage = storage;
@@ -102,6 +118,10 @@ public final class RestorePreview {
             RestoreRoot start = RestoreRoot.of(piece, spec);
             if (target >= 0) {
                 EmptyTargetCheck.check(target, spec, piece, start);
+                if (syncOptions != null) {
+                    sync = new TargetSync(syncOptions, spec, piece, start, target, monitor);
+                    sync.check();
+                }
             }
             ManifestEntry top = start.top();
             IncludeFilter include = start.include();
@@ -119,7 +139,13 @@ public final class RestorePreview {
                 }
             }
             include.reportNotFound(monitor);
+            if (sync != null) {
+                sync.preview();
+            }
         } finally {
+            if (sync != null) {
+                sync.close();
+            }
             if (target >= 0) {
                 Posix.close(target);
             }
@@ -131,7 +157,8 @@ public final class RestorePreview {
                 bytes,
                 monitor.errors(),
                 privileged,
-                symlinkTrace.symlinkNotice());
+                symlinkTrace.symlinkNotice(),
+                sync == null ? 0 : sync.removed());
     }
 
     /** Returns -1 if the target does not exist. */
@@ -192,7 +219,8 @@ public final class RestorePreview {
                             previewFile(
                                     at, entry, folder.exists() ? targetFolders : null, comparer);
                         }
-                    } else if (wanted || include.leadsToInclude(at.bytes())) {
+                    } else if ((wanted || include.leadsToInclude(at.bytes()))
+                            && !(folder.exists() && isAgentFolder(at, targetFolders))) {
                         if (at.depth() > RestoreJob.MAX_DEPTH
                                 || kilobytes >= RestoreJob.MAX_PENDING_FOLDERS_KB) {
                             throw new JobFailed(
@@ -226,12 +254,24 @@ public final class RestorePreview {
         monitor.error(folder.at().bytes(), "the list of this folder is damaged: " + damage);
     }
 
+    private boolean isAgentFolder(TreePath at, FolderHandles targetFolders) throws IOException {
+        FileScanner.Stat found =
+                sync == null ? null : OverwriteCheck.statOrNull(targetFolders, at.bytes());
+        return sync != null && found != null && sync.isAgentFolder(at.bytes(), found);
+    }
+
+    private boolean removesObstacles() {
+        return sync != null && sync.removes();
+    }
+
     private boolean checkFolderExists(TreePath at, FolderHandles targetFolders) throws IOException {
         FileScanner.Stat found = OverwriteCheck.statOrNull(targetFolders, at.bytes());
         if (found != null && found.type() != ManifestEntry.Type.DIRECTORY) {
-            monitor.error(
-                    at.bytes(),
-                    "would not be restored, nor its contents: something else is in the way");
+            if (!removesObstacles()) {
+                monitor.error(
+                        at.bytes(),
+                        "would not be restored, nor its contents: something else is in the way");
+            }
             return false;
         }
         return found != null;
@@ -255,7 +295,7 @@ public final class RestorePreview {
                         targetFolders,
                         firstNames,
                         ownerMapper,
-                        comparer)) {
+                        OverwriteCheck.Comparison.of(comparer, sync, ownerMapper))) {
             kept++;
             monitor.countUnchanged();
             return;
@@ -264,7 +304,7 @@ public final class RestorePreview {
                 entry.hardlink() != 0 && firstNames.putIfAbsent(entry.hardlink(), at) != null;
         FileScanner.Stat found =
                 targetFolders == null ? null : OverwriteCheck.statOrNull(targetFolders, at.bytes());
-        if (found == null) {
+        if (found == null || (found.type() == ManifestEntry.Type.DIRECTORY && removesObstacles())) {
             created++;
         } else if (found.type() == ManifestEntry.Type.DIRECTORY) {
             monitor.error(at.bytes(), "would not be restored: a folder is in the way");

@@ -15,8 +15,10 @@ import java.util.List;
  * The entry of a piece at which a restore begins, and the paths wanted below it.
  *
  * @param top the entry that corresponds to the target folder
+ * @param path the path of {@code top} in the piece
  */
-record RestoreRoot(ManifestEntry top, IncludeFilter include) {
+@SuppressWarnings("ArrayRecordComponent") // paths are bytes
+record RestoreRoot(ManifestEntry top, byte[] path, IncludeFilter include) {
     /** @throws JobFailed if the piece lacks the starting path, or an include path is outside it */
     static RestoreRoot of(PieceReader piece, RestoreJob.Spec spec) throws IOException {
         ManifestEntry root = piece.root();
@@ -29,26 +31,30 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
         if (spec.from().isEmpty()) {
             return new RestoreRoot(
                     root,
+                    new byte[0],
                     new IncludeFilter(spec.include(), piece, root)
                             .restrictTo(sources(piece, spec)));
         }
         List<ManifestEntry> steps = List.of();
-        for (byte[] path : PathEscaper.readings(spec.from())) {
-            steps = steps.isEmpty() ? piece.steps(root, path).orElse(List.of()) : steps;
+        for (byte[] reading : PathEscaper.readings(spec.from())) {
+            steps = steps.isEmpty() ? piece.steps(root, reading).orElse(List.of()) : steps;
         }
         if (steps.isEmpty()) {
             throw notInBackupError(piece.header().record(), spec.from());
         }
         ManifestEntry last = steps.getLast();
+        byte[] path = steps.stream().map(ManifestEntry::name).reduce(new byte[0], PathBytes::join);
         if (last.type() == ManifestEntry.Type.DIRECTORY) {
             return new RestoreRoot(
                     last,
+                    path,
                     new IncludeFilter(relativeIncludes(spec), piece, last)
                             .restrictTo(sources(piece, spec)));
         }
         // A source that is one file: it keeps its name.
         ManifestEntry folder = steps.size() == 1 ? root : steps.get(steps.size() - 2);
-        return new RestoreRoot(folder, new IncludeFilter(List.of(last.name())));
+        return new RestoreRoot(
+                folder, RestoreFolderManager.parent(path), new IncludeFilter(List.of(last.name())));
     }
 
     /**

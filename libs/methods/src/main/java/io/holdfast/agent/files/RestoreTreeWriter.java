@@ -30,6 +30,8 @@ final class RestoreTreeWriter {
     private final JobMonitor monitor;
     private final OwnerMapper ownerMapper;
     private final ContentComparer comparer;
+    private final OverwriteCheck.Comparison comparison;
+    private final @Nullable TargetSync sync;
     private final AttributeWriter attributeWriter;
     private final FileFlagWriter flagWriter;
     private final ChunkFetcher.SharedDecoders decoders;
@@ -99,7 +101,8 @@ final class RestoreTreeWriter {
             PieceReader piece,
             int targetFd,
             boolean blank,
-            IncludeFilter include) {
+            IncludeFilter include,
+            @Nullable TargetSync sync) {
         this.context = context;
         this.spec = context.spec();
         this.monitor = context.monitor();
@@ -128,10 +131,12 @@ final class RestoreTreeWriter {
         this.keepRootAttributes =
                 !blank
                         && (keepFolderAttributes
-                                || !spec.from().isEmpty()
+                                || (!spec.from().isEmpty() && (sync == null || !sync.removes()))
                                 || (include.isBounded() && spec.overwrite() != Overwrite.REFUSE));
         this.include = include;
         this.comparer = new ContentComparer(piece.header(), monitor);
+        this.comparison = OverwriteCheck.Comparison.of(comparer, sync, ownerMapper);
+        this.sync = sync;
         this.piece = piece;
         this.targetFd = targetFd;
         this.folders = new RestoreFolderManager(targetFd, context::temporaryName);
@@ -312,7 +317,8 @@ final class RestoreTreeWriter {
         monitor.error(path, "the list of this folder is damaged, rest skipped: " + damage);
     }
 
-    private @Nullable CreatedFolder makeFolder(TreePath treePath, ManifestEntry entry) {
+    private @Nullable CreatedFolder makeFolder(TreePath treePath, ManifestEntry entry)
+            throws IOException {
         byte[] path = treePath.bytes();
         if (treePath.depth() > RestoreJob.MAX_DEPTH
                 || pendingKilobytes >= RestoreJob.MAX_PENDING_FOLDERS_KB) {
@@ -326,6 +332,9 @@ final class RestoreTreeWriter {
         }
         context.pendingFsyncs().add(treePath, entry);
         try {
+            if (sync != null && !sync.prepare(folders, treePath, entry)) {
+                return null;
+            }
             CreatedFolder folder =
                     spec.overwrite() == Overwrite.REFUSE
                             ? null
@@ -371,6 +380,9 @@ final class RestoreTreeWriter {
         // Sync kept files, too: a killed restore may have just written them.
         context.pendingFsyncs().add(treePath, entry);
         try {
+            if (sync != null && !sync.prepare(folders, treePath, entry)) {
+                return;
+            }
             if (spec.overwrite() != Overwrite.REFUSE
                     && OverwriteCheck.shouldKeep(
                             spec.overwrite(),
@@ -379,7 +391,7 @@ final class RestoreTreeWriter {
                             folders,
                             firstNames,
                             ownerMapper,
-                            comparer)) {
+                            comparison)) {
                 monitor.countUnchanged();
                 return;
             }

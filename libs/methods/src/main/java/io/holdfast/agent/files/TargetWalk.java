@@ -1,0 +1,215 @@
+package io.holdfast.agent.files;
+
+import com.google.common.collect.Iterators;
+import com.google.common.collect.PeekingIterator;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.ManifestEntry;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Walks a restore's target beside the backup, and finds what only the target has. Follows no symlink. Nothing counts as extra
+ * that is outside the {@link BackupScope} or the chosen paths, beyond a mount point, or Holdfast's own. Not thread-safe.
+ */
+final class TargetWalk implements AutoCloseable {
+    private static final int MAX_DEPTH = 256;
+    private static final int SORT_MEMORY_BYTES = 1 << 20;
+
+    private final PieceReader piece;
+    private final RestoreRoot root;
+    private final BackupScope scope;
+    private final FolderHandles folders;
+    private final Path scratchFolder;
+    private final JobMonitor monitor;
+    private final List<FileScanner.Stat> agentFolders = new ArrayList<>();
+
+    /** Receives what the target has. Paths are relative to it. */
+    interface Visitor {
+        /** The backup has this name too, and neither has a folder there. */
+        default void inBoth(byte[] path, FileScanner.Stat stat, ManifestEntry entry)
+                throws IOException {}
+
+        /**
+         * The backup lacks this. A folder comes after its contents, and only if all of them are extra.
+         *
+         * @param parentFd the open folder that contains it
+         */
+        void extra(int parentFd, byte[] path, FileScanner.Stat stat) throws IOException;
+
+        /** The backup lacks this, but it must stay. */
+        default void kept(byte[] path, String reason) {}
+    }
+
+    /** @param home the agent's folder for data, whose folder {@code cache} takes scratch files */
+    TargetWalk(PieceReader piece, RestoreRoot root, int targetFd, Path home, JobMonitor monitor)
+            throws IOException {
+        this.piece = piece;
+        this.root = root;
+        this.scope = new BackupScope(piece.notes(), root.path());
+        this.folders = new FolderHandles(targetFd);
+        this.scratchFolder = Files.createDirectories(home.resolve("cache"));
+        this.monitor = monitor;
+        Path real = home.toRealPath();
+        agentFolders.add(Posix.stat(Posix.AT_FDCWD, PathBytes.of(real)));
+        if (Files.exists(real.resolveSibling("agent.json"))) {
+            agentFolders.add(Posix.stat(Posix.AT_FDCWD, PathBytes.of(real.resolveSibling(""))));
+        }
+    }
+
+    BackupScope scope() {
+        return scope;
+    }
+
+    boolean isAgentFolder(FileScanner.Stat stat) {
+        return agentFolders.stream().anyMatch(stat::isSameFile);
+    }
+
+    /** Visits the whole target. */
+    void run(Visitor visitor) throws IOException {
+        ManifestEntry top = root.top();
+        try {
+            if (top.type() == ManifestEntry.Type.DIRECTORY) {
+                piece.expectWalk(top);
+                var _ = visitContents(TreePath.ROOT, top, true, visitor);
+            } else {
+                var _ =
+                        visit(
+                                TreePath.ROOT.child(RestoreJob.singleFileName(piece)),
+                                top,
+                                true,
+                                visitor);
+            }
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
+        }
+    }
+
+    /** Visits one path, and what is below it, as one that the backup lacks. */
+    void runAt(TreePath path, Visitor visitor) throws IOException {
+        var _ = visit(path, null, true, visitor);
+    }
+
+    /**
+     * @param inScope false where nothing may count as extra
+     * @return whether everything in the folder is extra
+     */
+    private boolean visitContents(
+            TreePath folder, @Nullable ManifestEntry stored, boolean inScope, Visitor visitor)
+            throws IOException {
+        byte[] path = folder.bytes();
+        try (ExternalSorter names = new ExternalSorter(scratchFolder, SORT_MEMORY_BYTES)) {
+            boolean[] hasMarker = {false};
+            Posix.forEachName(
+                    folders.open(path),
+                    path,
+                    name -> {
+                        hasMarker[0] |= ChunkStoreExclusion.isMarker(name);
+                        names.add(name);
+                        return true;
+                    });
+            boolean isExempt =
+                    (hasMarker[0] && ChunkStoreExclusion.isStore(folders, path))
+                            || scope.isExcludedCache(folders.open(path));
+            if (isExempt && inScope) {
+                visitor.kept(path, "it is a cache or a Holdfast store");
+            }
+            PeekingIterator<ManifestEntry> entries =
+                    Iterators.peekingIterator(
+                            stored == null ? Collections.emptyIterator() : piece.iterator(stored));
+            boolean isAllExtra = true;
+            for (Iterator<byte[]> each = names.sorted(); each.hasNext(); ) {
+                byte[] name = each.next();
+                while (entries.hasNext()
+                        && Arrays.compareUnsigned(entries.peek().name(), name) < 0) {
+                    entries.next();
+                }
+                boolean isStored = entries.hasNext() && Arrays.equals(entries.peek().name(), name);
+                isAllExtra &=
+                        visit(
+                                folder.child(name),
+                                isStored ? entries.next() : null,
+                                inScope && !isExempt,
+                                visitor);
+            }
+            return isAllExtra;
+        }
+    }
+
+    /** @return whether the path is extra */
+    private boolean visit(
+            TreePath at, @Nullable ManifestEntry entry, boolean inScope, Visitor visitor)
+            throws IOException {
+        monitor.checkCancelled();
+        byte[] path = at.bytes();
+        boolean isChosen = root.include().includes(path);
+        if (PartialFileCleanup.isTemporaryName(at.name())
+                || (!isChosen && !root.include().leadsToInclude(path))) {
+            return false;
+        }
+        FileScanner.Stat stat = OverwriteCheck.statOrNull(folders, path);
+        if (stat == null || isAgentFolder(stat)) {
+            return stat == null;
+        }
+        boolean isFolder = stat.type() == ManifestEntry.Type.DIRECTORY;
+        if (isFolder && at.depth() > MAX_DEPTH) {
+            monitor.warning(
+                    path,
+                    "not compared with the backup: it is more than " + MAX_DEPTH + " folders deep");
+            return false;
+        }
+        if (entry != null && isFolder == (entry.type() == ManifestEntry.Type.DIRECTORY)) {
+            if (!isFolder) {
+                visitor.inBoth(path, stat, entry);
+                return false;
+            }
+            // A source or a chosen path is a starting point, even if it is a mount point.
+            boolean isStart = !isChosen || root.include().isStart(path);
+            boolean isBarrier = !isStart && isMountPoint(path, stat);
+            if (isBarrier && inScope) {
+                visitor.kept(path, "it is a mount point, below which nothing is removed");
+            }
+            var _ = visitContents(at, entry, inScope && !isBarrier, visitor);
+            return false;
+        }
+        if (!inScope || !isChosen) {
+            return false;
+        }
+        Optional<String> reason =
+                isMountPoint(path, stat)
+                        ? Optional.of("it is a mount point")
+                        : scope.reasonToKeep(path, stat);
+        reason.ifPresent(why -> visitor.kept(path, why));
+        if (reason.isPresent() || (isFolder && !visitContents(at, null, true, visitor))) {
+            return false;
+        }
+        visitor.extra(folders.open(RestoreFolderManager.parent(path)), path, stat);
+        return true;
+    }
+
+    /** Only folders are compared by device: on overlayfs, files report the device of their layer. */
+    private boolean isMountPoint(byte[] path, FileScanner.Stat stat) throws IOException {
+        return stat.mountRoot()
+                || (stat.type() == ManifestEntry.Type.DIRECTORY
+                        && stat.device()
+                                != Posix.fstat(
+                                                folders.open(RestoreFolderManager.parent(path)),
+                                                path)
+                                        .device());
+    }
+
+    @Override
+    public void close() {
+        folders.close();
+    }
+}

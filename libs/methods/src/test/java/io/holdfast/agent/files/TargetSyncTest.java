@@ -1,0 +1,315 @@
+package io.holdfast.agent.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.WarmCopy;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.RestoreOrder;
+import io.holdfast.agent.service.TreeDigest;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.standard.EndReason;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Overwrite;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Exact restores and warm copies of files. */
+class TargetSyncTest {
+    private static final String EXACT = ":overwrite:changed,delete";
+    private static final String WARM = ":warm,in-place";
+    private static final FileTime THEN = FileTime.from(Instant.parse("2026-05-01T10:00:00Z"));
+
+    @TempDir Path dir;
+    private final List<String> log = new CopyOnWriteArrayList<>();
+    private TestJobs jobs;
+    private JobMonitor monitor;
+    private Path home;
+    private Path source;
+    private Path target;
+    private ChunkId piece;
+    private String from = "";
+
+    @BeforeEach
+    void start() throws Exception {
+        dir = dir.toRealPath();
+        home = dir.resolve("agent/data");
+        jobs = new TestJobs(Files.createDirectories(home.resolve("cache")));
+        source = dir.resolve("source");
+        target = dir.resolve("target");
+        write(source, "a/one");
+        write(source, "two");
+    }
+
+    private static Path write(Path root, String name) throws IOException {
+        Files.createDirectories(root.resolve(name).getParent());
+        return Files.writeString(root.resolve(name), name);
+    }
+
+    private void backUp() throws Exception {
+        piece = jobs.backup(source, false, BackupJob.Hook.NONE).pieceHeader();
+    }
+
+    private Outcome.Builder restore(String params) throws Exception {
+        Identifier output = Identifier.parse("127.0.0.1:1?WRITE" + params + "?" + target);
+        RestoreOrder order =
+                RestoreOrder.newBuilder()
+                        .setOverwrite(RestoreOrder.Overwrite.valueOf(Overwrite.of(output).name()))
+                        .setDryRun(output.has("dry-run"))
+                        .setFrom(from)
+                        .build();
+        log.clear();
+        monitor = new JobMonitor((_, path, text) -> log.add(path + ": " + text));
+        return new FilesMethod("test", jobs.cache, 1, TestJobs.AHEAD)
+                .target(
+                        new Method.Restore(
+                                output,
+                                UUID.randomUUID(),
+                                jobs.piece,
+                                piece,
+                                header -> header.open(jobs.keys),
+                                order))
+                .run(jobs.storage, monitor);
+    }
+
+    private Outcome.Builder assertExact(String params) throws Exception {
+        Outcome.Builder outcome = restore(params);
+        assertThat(outcome.getState()).as(log.toString()).isNotEqualTo(Outcome.State.FAILED);
+        assertThat(TreeDigest.of(target)).isEqualTo(TreeDigest.of(source));
+        return outcome;
+    }
+
+    private void assertFollowingStops(String path) throws Exception {
+        var before = TreeDigest.of(target);
+        assertThatThrownBy(() -> restore(WARM))
+                .isInstanceOfSatisfying(
+                        JobFailed.class,
+                        e -> assertThat(e.reason()).isEqualTo(EndReason.TARGET_IN_USE))
+                .hasMessageContaining(target.resolve(path).toString());
+        assertThat(TreeDigest.of(target)).isEqualTo(before);
+    }
+
+    @Test
+    void deleteMakesTheTargetEqualAfterAPreviewThatChangesNothing() throws Exception {
+        backUp();
+        write(target, "a/one/in-the-way");
+        write(target, "two.locked");
+        Files.createSymbolicLink(target.resolve("link"), source);
+        var before = TreeDigest.of(target);
+
+        assertThat(restore(EXACT + ",dry-run").getMessage())
+                .contains("2 new")
+                .contains("4 would be removed");
+        assertThat(log).contains("two.locked: would be removed");
+        assertThat(TreeDigest.of(target)).isEqualTo(before);
+        assertThat(assertExact(EXACT).getMessage()).contains("does not have them: 4");
+        assertThat(source.resolve("two")).exists();
+    }
+
+    @Test
+    void anExactRestoreCorrectsAModeAlone() throws Exception {
+        backUp();
+        restore("");
+        Files.setAttribute(target.resolve("two"), "unix:mode", 04777);
+        assertThat(assertExact(EXACT).getFilesTotal()).isEqualTo(1);
+    }
+
+    @Test
+    void whatTheBackupExcludedStays() throws Exception {
+        jobs.rules = new FileScanner.Rules(List.of("*.log", "/a/tmp/"), false, true, 100);
+        Files.write(source.resolve("a/was-large"), new byte[101]);
+        Files.writeString(
+                write(source, "a/cache/CACHEDIR.TAG"),
+                "Signature: 8a477f597d28d172789f06886806bc55");
+        backUp();
+        from = "a";
+        List<String> excluded = List.of("new/x.log", "tmp/x", "was-large", "cache/x");
+        for (String name : excluded) {
+            write(target, name);
+        }
+        Files.write(target.resolve("large"), new byte[101]);
+        write(target, "new/extra");
+
+        restore(EXACT);
+
+        assertThat(excluded).allSatisfy(name -> assertThat(target.resolve(name)).exists());
+        assertThat(target.resolve("large")).exists();
+        assertThat(target.resolve("new/extra")).doesNotExist();
+    }
+
+    @Test
+    void whatTheBackupCouldNotReadStays() throws Exception {
+        piece =
+                jobs.backup(
+                                source,
+                                false,
+                                path -> {
+                                    if (path.endsWith("two")) {
+                                        throw new java.nio.file.AccessDeniedException("two");
+                                    }
+                                })
+                        .pieceHeader();
+        write(target, "two");
+        restore(EXACT);
+        assertThat(target.resolve("two")).exists();
+        assertThat(log).contains("two: stays: the backup has left it out");
+    }
+
+    @Test
+    void nothingIsRemovedFromTheAgent() throws Exception {
+        source = dir;
+        jobs.sources = List.of("source", "agent");
+        backUp();
+        write(dir, "source/extra");
+        write(home, "keys");
+        Files.createFile(home.resolveSibling("agent.json"));
+        from = "agent/data";
+        target = home;
+        assertThatThrownBy(() -> restore(EXACT)).hasMessageContaining("agent's own folder");
+        from = "";
+        target = dir;
+
+        restore(EXACT);
+
+        assertThat(dir.resolve("source/extra")).doesNotExist();
+        assertThat(home.resolve("keys")).exists();
+        assertThat(home.resolveSibling("agent.json")).exists();
+    }
+
+    @Test
+    void nothingIsRemovedBeyondAMountPoint() throws Exception {
+        backUp();
+        List<Path> mounts = List.of(target.resolve("a"), target.resolve("new/disk"));
+        try {
+            for (Path mount : mounts) {
+                Path disk = write(dir, "disk/extra").getParent();
+                assumeTrue(run("mount", "--bind", disk, Files.createDirectories(mount)) == 0);
+            }
+            restore(EXACT);
+            assertThat(mounts).allSatisfy(mount -> assertThat(mount.resolve("extra")).exists());
+        } finally {
+            for (Path mount : mounts) {
+                run("umount", mount);
+            }
+        }
+    }
+
+    private static int run(Object... words) throws Exception {
+        return new ProcessBuilder(Stream.of(words).map(String::valueOf).toList()).start().waitFor();
+    }
+
+    @Test
+    void aWarmCopyReadsAndWritesOnlyTheDifference() throws Exception {
+        Files.setLastModifiedTime(source.resolve("two"), THEN);
+        backUp();
+        assertExact(WARM);
+        assertThat(assertExact(WARM).getFilesTotal()).isZero();
+
+        Files.setLastModifiedTime(Files.writeString(source.resolve("two"), "owt"), THEN);
+        backUp();
+        assertThat(assertExact(WARM).getFilesTotal()).as("the same size and time").isEqualTo(1);
+
+        assertThat(assertExact(EXACT).getFilesTotal()).isZero();
+        assertThat(WarmCopy.exists(home, target.toString())).as("handed over").isFalse();
+        assertFollowingStops("a/one");
+    }
+
+    @Test
+    void theWritesOfOthersStopFollowingUntilTheyMayBeOverwritten() throws Exception {
+        backUp();
+        assertExact(WARM);
+        write(source, "0-first");
+        backUp();
+
+        write(target, "a/new/theirs");
+        assertFollowingStops("a/new/theirs");
+        assertExact(WARM + ",overwrite");
+
+        FileTime time = Files.getLastModifiedTime(target.resolve("two"));
+        Thread.sleep(20); // longer than a tick of the file system's clock
+        Files.setLastModifiedTime(Files.writeString(target.resolve("two"), "owt"), time);
+        assertFollowingStops("two");
+        assertExact(WARM + ",overwrite");
+    }
+
+    @Test
+    void aSingleFileFollowsInPlace() throws Exception {
+        source = source.resolve("two");
+        backUp();
+        Path neighbour = write(target, "neighbour");
+        target = target.resolve("two");
+        restore(WARM);
+        Files.writeString(source, "later");
+        backUp();
+        restore(WARM);
+        assertThat(target).hasContent("later");
+        assertThat(neighbour).exists();
+    }
+
+    @Test
+    void aWarmCopyFollowsRandomChangesAcrossInterruptions() throws Exception {
+        Random random = new Random(74);
+        int interruptions = 0;
+        for (int round = 0; round < 25; round++) {
+            for (int change = 0; change < 6; change++) {
+                change(random);
+            }
+            backUp();
+            Thread.sleep(10); // so that no file of the backup is as new as the update
+            AtomicInteger reads =
+                    new AtomicInteger(random.nextBoolean() ? -1 : 3 + random.nextInt(12));
+            jobs.storage.beforeRead =
+                    () -> {
+                        if (reads.decrementAndGet() == 0) {
+                            monitor.cancel();
+                        }
+                    };
+            try {
+                assertExact(WARM);
+            } catch (CancellationException e) {
+                interruptions++;
+            }
+            jobs.storage.beforeRead = () -> {};
+        }
+        assertThat(interruptions).isPositive();
+        assertExact(WARM);
+    }
+
+    private void change(Random random) throws IOException {
+        Path folder = source.resolve("d" + random.nextInt(3));
+        if (!Files.isDirectory(folder) || random.nextInt(8) == 0) {
+            TreeRemoval.remove(folder);
+            if (random.nextInt(4) == 0) {
+                Files.writeString(folder, "now a file");
+                return;
+            }
+            Files.createDirectory(folder);
+        }
+        Path file = folder.resolve("f" + random.nextInt(4));
+        TreeRemoval.remove(file);
+        switch (random.nextInt(5)) {
+            case 0 -> Files.createLink(file, source.resolve("two"));
+            case 1 -> Files.createSymbolicLink(file, Path.of("to" + random.nextInt(9)));
+            case 2 -> write(file, "below");
+            case 3 -> Files.writeString(file, "text " + random.nextInt());
+            default -> {}
+        }
+    }
+}
