@@ -30,6 +30,7 @@ import java.util.regex.Pattern;
  * @param roaming whether its agent dials the nodes, from anywhere; its address is then only a name
  * @param awayLimit how long a roaming client may be without a good backup before that is reported
  * @param shipWal whether the WAL of its {@code pgbase} sources is shipped continuously
+ * @param warm whether its stand-in follows its backups
  */
 public record ClientResource(
         String name,
@@ -46,7 +47,10 @@ public record ClientResource(
         Optional<String> tag,
         boolean roaming,
         Duration awayLimit,
-        boolean shipWal) {
+        boolean shipWal,
+        boolean warm) {
+    public static final String WARM_KEY = "warm";
+
     /** The fields added in release 0.3, which 0.2 nodes do not know. */
     public static final List<String> SINCE_0_3 = List.of("roaming", "awayLimit", "shipWal");
 
@@ -128,6 +132,34 @@ public record ClientResource(
             throw new FormatException(
                     "client", name, "a source such as pgbase://main, or no shipWal");
         }
+        if (warm && (drAddress.isEmpty() || device)) {
+            throw new FormatException(
+                    "client",
+                    name,
+                    "a stand-in (--dr-address) and sources other than settings, or no --warm");
+        }
+    }
+
+    /** Creates a client whose stand-in is not warm. */
+    public ClientResource(
+            String name,
+            Endpoint address,
+            Optional<Endpoint> drAddress,
+            List<String> sources,
+            boolean critical,
+            String owner,
+            String domainKey,
+            String group,
+            Optional<String> catalog,
+            boolean retired,
+            BackupRules rules,
+            Optional<String> tag,
+            boolean roaming,
+            Duration awayLimit,
+            boolean shipWal) {
+        this(
+                name, address, drAddress, sources, critical, owner, domainKey, group, catalog,
+                retired, rules, tag, roaming, awayLimit, shipWal, false);
     }
 
     /** Creates a client that is not roaming and does not ship WAL. */
@@ -354,7 +386,8 @@ public record ClientResource(
                 info.optional("awayLimit")
                         .map(text -> info.parse("awayLimit", text, TimeSpan::parse))
                         .orElse(DEFAULT_AWAY_LIMIT),
-                BackupRules.parseFlag(info, "shipWal"));
+                BackupRules.parseFlag(info, "shipWal"),
+                BackupRules.parseFlag(info, WARM_KEY));
     }
 
     public Resource toResource(UUID id) {
@@ -380,6 +413,9 @@ public record ClientResource(
         }
         if (shipWal) {
             info.put("shipWal", "true");
+        }
+        if (warm) {
+            info.put(WARM_KEY, "true");
         }
         rules.write(info);
         tag.ifPresent(text -> info.put(TagRule.FIELD, text));

@@ -112,7 +112,11 @@ public record Resource(
         /** Revoked certificates. */
         REVOCATION,
         /** The rate limits of the link between the sites; there is at most one. */
-        LINK;
+        LINK,
+        /** A recovery plan. */
+        PLAN,
+        /** A run or test of a recovery plan, or a guest's screen from a test. */
+        PLAN_RUN;
 
         /** The word in commands and the API: {@code domain-key}. The cluster state stores {@link #name()} instead. */
         public String word() {

@@ -28,6 +28,7 @@ public final class ResourceFields {
                                                     "domainKey",
                                                     "group",
                                                     TagRule.FIELD,
+                                                    ClientResource.WARM_KEY,
                                                     "retired"),
                                             Stream.concat(
                                                     ClientResource.SINCE_0_3.stream(),
@@ -36,6 +37,7 @@ public final class ResourceFields {
                     Map.entry(Resource.Type.ALERT, AlertResource.FIELDS),
                     Map.entry(Resource.Type.CONTACT, List.of("phone", "site")),
                     Map.entry(Resource.Type.LINK, LinkResource.FIELDS),
+                    Map.entry(Resource.Type.PLAN, PlanResource.FIELDS),
                     Map.entry(
                             Resource.Type.GROUP,
                             List.of("schedule", "policy", "device", "standInsOnly")),
@@ -115,7 +117,8 @@ public final class ResourceFields {
                     case ACCOUNT, SIGN_ON, PORTAL, VERDICT, OWNER_NOTE -> resource;
                     case OWNER -> OwnerResource.of(resource).toResource(id);
                     case OPERATOR -> OperatorResource.of(resource).toResource(id);
-                    case GROUP_RESTORE -> resource;
+                    case PLAN -> PlanResource.of(resource).toResource(id);
+                    case GROUP_RESTORE, PLAN_RUN -> resource;
                     case POOL -> PoolResource.of(resource).toResource(id);
                     case INVITATION, REVOCATION, METHOD, VENDOR -> resource;
                 };

@@ -58,7 +58,13 @@ public record Source(String method, String what, List<Param> params) {
 
     /** Positional parameters of the files method, which must not be mistaken for a method name. */
     private static final Set<String> FILE_FLAGS =
-            Set.of("one-file-system", "overwrite", "dry-run", "numeric-owners", "unprivileged");
+            Set.of(
+                    "one-file-system",
+                    "overwrite",
+                    "dry-run",
+                    "numeric-owners",
+                    "unprivileged",
+                    RestoreFlags.IN_PLACE);
 
     /** The parameters that a node adds to the output of any restore. A trailing colon marks a key. */
     private static final Set<String> RESTORE_OPTIONS =
@@ -67,6 +73,9 @@ public record Source(String method, String what, List<Param> params) {
                     "include:",
                     "without:",
                     "grant:",
+                    RestoreFlags.IN_PLACE,
+                    RestoreFlags.DELETE,
+                    RestoreFlags.WARM,
                     "overwrite",
                     "overwrite:",
                     "dry-run",

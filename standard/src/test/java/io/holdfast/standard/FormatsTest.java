@@ -218,7 +218,8 @@ class FormatsTest {
                                 case CATALOG -> CatalogResource.of(resource).toResource(ID);
                                 case REPLICATION -> ReplicationResource.of(resource).toResource(ID);
                                 case DOMAIN_KEY -> DomainKeyResource.of(resource).toResource(ID);
-                                case GROUP_RESTORE, POOL -> resource;
+                                case PLAN -> PlanResource.of(resource).toResource(ID);
+                                case GROUP_RESTORE, PLAN_RUN, POOL -> resource;
                                 case APPROVAL, FOUR_EYES -> resource;
                                 case REHEARSAL -> RehearsalResource.of(resource).toResource(ID);
                                 case INVITATION, METHOD, VENDOR -> resource;

@@ -190,6 +190,7 @@ public final class DivergenceDetector {
                         .anyMatch(one ->
                                 one != null
                                         && (one.type() == Resource.Type.GROUP_RESTORE
+                                                || one.type() == Resource.Type.PLAN_RUN
                                                 || one.type() == Resource.Type.POOL)));
         return new DivergenceReport(
                 lineage,

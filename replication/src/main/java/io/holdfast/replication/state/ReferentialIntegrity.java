@@ -5,6 +5,7 @@ import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Retention;
@@ -28,6 +29,7 @@ import java.util.stream.Stream;
  * <tr><td>client</td><td>a domain key, a group, a catalog</td></tr>
  * <tr><td>group</td><td>a schedule, a policy, a device</td></tr>
  * <tr><td>alert</td><td>a group</td></tr>
+ * <tr><td>plan</td><td>a schedule, its clients</td></tr>
  * </table>
  *
  * <p>Besides, the pieces of a backup need their client, the device that they were sent to and their catalog, until
@@ -45,6 +47,10 @@ public final class ReferentialIntegrity {
                     new ForeignKey(Resource.Type.CLIENT, "group", Resource.Type.GROUP),
                     new ForeignKey(Resource.Type.CLIENT, CATALOG_COLUMN, Resource.Type.CATALOG),
                     new ForeignKey(Resource.Type.ALERT, "group", Resource.Type.GROUP),
+                    new ForeignKey(
+                            Resource.Type.PLAN,
+                            PlanResource.TEST_SCHEDULE_KEY,
+                            Resource.Type.SCHEDULE),
                     new ForeignKey(Resource.Type.GROUP, "schedule", Resource.Type.SCHEDULE),
                     new ForeignKey(Resource.Type.GROUP, "policy", Resource.Type.POLICY),
                     new ForeignKey(Resource.Type.GROUP, "device", Resource.Type.DEVICE));
@@ -98,9 +104,12 @@ public final class ReferentialIntegrity {
         List<Resource> sorted = new ArrayList<>(resources);
         sorted.sort(
                 Comparator.comparingInt(r ->
-                        r.type() == Resource.Type.CLIENT || r.type() == Resource.Type.ALERT
-                                ? 2
-                                : r.type() == Resource.Type.GROUP ? 1 : 0));
+                        switch (r.type()) {
+                            case PLAN -> 3;
+                            case CLIENT, ALERT -> 2;
+                            case GROUP -> 1;
+                            default -> 0;
+                        }));
         return sorted;
     }
 
@@ -112,7 +121,19 @@ public final class ReferentialIntegrity {
                         referencedName(resource, n).stream()
                                 .filter(name -> state.resource(n.to(), name).isEmpty())
                                 .map(name -> n.to().word() + " '" + name + "'"))
-                .findFirst();
+                .findFirst()
+                .or(() ->
+                        clientsOfPlan(resource).stream()
+                                .filter(name ->
+                                        state.resource(Resource.Type.CLIENT, name).isEmpty())
+                                .map(name -> "client '" + name + "'")
+                                .findFirst());
+    }
+
+    private static List<String> clientsOfPlan(Resource resource) {
+        return resource.type() == Resource.Type.PLAN
+                ? PlanResource.of(resource).clients()
+                : List.of();
     }
 
     /** The names that a resource refers to, by their type. */
@@ -166,7 +187,16 @@ public final class ReferentialIntegrity {
                                                 referencedName(r, n)
                                                         .equals(Optional.of(resource.name())))
                                         .map(r -> r.type().word() + " '" + r.name() + "' names it"))
-                        .findFirst();
+                        .findFirst()
+                        .or(() ->
+                                state.resources(Resource.Type.PLAN).stream()
+                                        .map(VersionedResource::resource)
+                                        .filter(plan ->
+                                                resource.type() == Resource.Type.CLIENT
+                                                        && clientsOfPlan(plan)
+                                                                .contains(resource.name()))
+                                        .map(plan -> "plan '" + plan.name() + "' names it")
+                                        .findFirst());
         if (byName.isPresent()) {
             return byName;
         }

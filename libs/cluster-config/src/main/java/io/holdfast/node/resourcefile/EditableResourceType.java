@@ -7,9 +7,11 @@ import static io.holdfast.node.resourcefile.ResourceField.required;
 
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.standard.BooleanParser;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Letters;
+import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFields;
@@ -218,6 +220,10 @@ public enum EditableResourceType {
                     "shipWal",
                     BOOLEAN_LABEL,
                     "Ship the WAL of its pgbase:// sources continuously, from their next backup on, so that a loss costs seconds."),
+            optional(
+                    ClientResource.WARM_KEY,
+                    BOOLEAN_LABEL,
+                    "Its stand-in follows each clean, protected backup, so that a recovery writes only the last difference. This trusts the client's data on that machine."),
             optional("bandwidth", "SIZE", "Bandwidth limit per second, as in 10MB."),
             optional(
                     "quota",
@@ -231,6 +237,21 @@ public enum EditableResourceType {
                     "retired",
                     BOOLEAN_LABEL,
                     "No longer backed up; its backups can be restored until they expire.")),
+    PLAN(
+            Resource.Type.PLAN,
+            "plans",
+            "Recovery plans: which clients are restored and started, in which order.",
+            "shop --steps '{\"name\": \"web\", \"restore\": [\"web1\"], \"check\": \"443\"}'",
+            required(
+                    PlanResource.STEPS_KEY,
+                    "JSON...",
+                    "A step, with the keys name, restore, start, check, stop, shutdown and timeout. May be repeated. In a file for apply, a YAML list."),
+            optional(
+                    "trusted",
+                    BOOLEAN_LABEL,
+                    "Its dumps, base backups and guests may be loaded on each client's other machine. They can run code there."),
+            reference(PlanResource.TEST_SCHEDULE_KEY, Resource.Type.SCHEDULE, "When it is tested.")
+                    .asOptional()),
     OWNER(
             Resource.Type.OWNER,
             "owners",

@@ -3,6 +3,7 @@ package io.holdfast.node.resourcefile;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.common.config.YamlSection;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.Resource;
 import java.io.StringWriter;
 import java.util.ArrayList;
@@ -162,6 +163,10 @@ public record ResourceYamlFile(List<Entry> entries) {
         YamlSection body = section.section(key, false);
         Map<String, String> values = new LinkedHashMap<>();
         for (ResourceField field : kind.fields()) {
+            if (field.key().equals(PlanResource.STEPS_KEY)) {
+                values.put(field.key(), PlanStepsYaml.parse(body));
+                continue;
+            }
             if (field.isList()) {
                 body.refuseJoinedLines(field.key());
             }
@@ -260,6 +265,9 @@ public record ResourceYamlFile(List<Entry> entries) {
     }
 
     private static Node valueNode(EditableResourceType kind, String fieldKey, String value) {
+        if (fieldKey.equals(PlanResource.STEPS_KEY)) {
+            return PlanStepsYaml.print(value);
+        }
         Optional<ResourceField> field =
                 kind.fields().stream().filter(f -> f.key().equals(fieldKey)).findFirst();
         boolean alone = field.filter(ResourceField::required).isPresent() && !value.contains("\n");
@@ -280,11 +288,11 @@ public record ResourceYamlFile(List<Entry> entries) {
         return new CommentLine(null, null, line.isEmpty() ? "" : " " + line, CommentType.BLOCK);
     }
 
-    private static Node mapping(List<NodeTuple> tuples) {
-        return new MappingNode(Tag.MAP, tuples, FlowStyle.BLOCK);
-    }
-
     private static ScalarNode scalar(String text, boolean isBoolean) {
         return new ScalarNode(isBoolean ? Tag.BOOL : Tag.STR, text, null, null, ScalarStyle.PLAIN);
+    }
+
+    private static Node mapping(List<NodeTuple> tuples) {
+        return new MappingNode(Tag.MAP, tuples, FlowStyle.BLOCK);
     }
 }

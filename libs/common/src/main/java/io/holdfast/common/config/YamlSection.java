@@ -344,6 +344,29 @@ public final class YamlSection {
         }
     }
 
+    /** Returns the sections of a required list. */
+    public List<YamlSection> sections(String key) {
+        knownKeys.add(key);
+        List<YamlSection> sections = new ArrayList<>();
+        if (!(values.get(key) instanceof SequenceNode sequence) || sequence.getValue().isEmpty()) {
+            addProblem(
+                    key,
+                    "must be a list, each of whose items begins with '- ' and has keys and values");
+            return sections;
+        }
+        int index = 0;
+        for (Node item : sequence.getValue()) {
+            String name = keyPrefix + key + "[" + index++ + "]";
+            if (item instanceof MappingNode mapping) {
+                sections.add(new YamlSection(name + ".", lineOf(item), mapping, problems));
+            } else {
+                addProblem(
+                        lineOf(item), name + ": is a " + kind(item) + "; expected keys and values");
+            }
+        }
+        return sections;
+    }
+
     private static String kind(Node node) {
         return switch (node) {
             case MappingNode m -> "section";
