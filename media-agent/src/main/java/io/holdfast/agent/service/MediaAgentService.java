@@ -24,6 +24,8 @@ import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.RemoteStorage;
 import io.holdfast.agent.proto.v1.AcknowledgeReply;
 import io.holdfast.agent.proto.v1.AcknowledgeRequest;
+import io.holdfast.agent.proto.v1.ActionOrder;
+import io.holdfast.agent.proto.v1.ActionReply;
 import io.holdfast.agent.proto.v1.CancelReply;
 import io.holdfast.agent.proto.v1.CancelRequest;
 import io.holdfast.agent.proto.v1.CompareOrder;
@@ -107,6 +109,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
 
     private final MethodRegistry methods;
     private final PackageReceiver packageReceiver;
+    private final PlanActions planActions;
 
     /**
      * The agent's identity and settings.
@@ -170,6 +173,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                         new HookedBackupRunner(
                                 new HookRunner(options.dataDir().resolve("hooks")), jobStateStore),
                         childRunner);
+        this.planActions = new PlanActions(home);
         this.jobs = new AgentJobRunner(jobStateStore, taskFactory);
         this.packageReceiver = new PackageReceiver(host, options.tls(), methods, jobs);
     }
@@ -379,6 +383,15 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                         DownloadWriter.run(permit, own.piece(), send);
                     }
                 });
+    }
+
+    @Override
+    public void act(ActionOrder order, StreamObserver<ActionReply> reply) {
+        respondWithStream(
+                "running a plan's action",
+                order.getContext(),
+                reply,
+                (_, _, send) -> send.accept(planActions.start(order).join()));
     }
 
     private interface StreamedAnswer<T> {

@@ -1,0 +1,149 @@
+package io.holdfast.agent.service;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import io.holdfast.agent.disk.GuestPower;
+import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.proto.v1.ActionOrder;
+import io.holdfast.agent.proto.v1.ActionReply;
+import io.holdfast.agent.stream.HookRunner;
+import io.holdfast.common.ErrorText;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.PlanStep.Check;
+import io.holdfast.standard.TimeSpan;
+import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/** Runs the hooks and checks of recovery plans, and starts and stops their guests. Thread-safe. */
+final class PlanActions {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    private static final int PROBE_TIMEOUT_MILLIS = 5_000;
+    private static final int MAX_REMEMBERED = 1_000;
+
+    private final Path home;
+    private final HookRunner hooks;
+
+    /** By order, so that a new leader which repeats one gets its result instead of running the hook again. */
+    private final Cache<UUID, CompletableFuture<ActionReply>> replies =
+            CacheBuilder.newBuilder().maximumSize(MAX_REMEMBERED).build();
+
+    PlanActions(Path home) {
+        this.home = home;
+        this.hooks = new HookRunner(home.resolve("hooks"), "agent", "plan");
+    }
+
+    /** Starts an action, or attaches to the one with the same id. */
+    CompletableFuture<ActionReply> start(ActionOrder order) {
+        return replies.asMap()
+                .computeIfAbsent(
+                        WireCodec.uuid(order.getId(), "action id"),
+                        id ->
+                                CompletableFuture.supplyAsync(
+                                        () -> reply(order),
+                                        Thread.ofVirtual().name("action-" + id)::start));
+    }
+
+    private ActionReply reply(ActionOrder order) {
+        try {
+            return ActionReply.newBuilder()
+                    .setSucceeded(true)
+                    .setMessage(order.getDryRun() ? preview(order) : perform(order))
+                    .build();
+        } catch (IOException | InterruptedException | FormatException e) {
+            return ActionReply.newBuilder().setMessage(ErrorText.of(e)).build();
+        }
+    }
+
+    private String preview(ActionOrder order) throws IOException {
+        if (order.getKind() == ActionOrder.Kind.RUN_HOOK
+                || (order.getKind() == ActionOrder.Kind.CHECK
+                        && Check.parse(order.getSubject()) instanceof Check.Hook)) {
+            hooks.requireAllowed(order.getSubject());
+            return "Not run; the hook is there";
+        }
+        return "Not run";
+    }
+
+    private String perform(ActionOrder order) throws IOException, InterruptedException {
+        Duration timeout = Duration.ofSeconds(order.getTimeoutSeconds());
+        JobMonitor monitor = new JobMonitor((_, _, _) -> {});
+        switch (order.getKind()) {
+            case RUN_HOOK -> runHook(order, timeout);
+            case START_GUEST -> GuestPower.start(home, order.getSubject(), monitor);
+            case STOP_GUEST -> GuestPower.shutDown(home, order.getSubject(), timeout, monitor);
+            case CHECK -> awaitCheck(order, timeout);
+            case KIND_UNSPECIFIED, UNRECOGNIZED ->
+                    throw new IOException("This agent does not know the action. Upgrade it");
+        }
+        return "";
+    }
+
+    private void runHook(ActionOrder order, Duration timeout) throws IOException {
+        hooks.run(
+                order.getSubject(),
+                timeout,
+                Map.of("HOLDFAST_PLAN", order.getPlan(), "HOLDFAST_ACTION", order.getAction()),
+                new byte[0]);
+    }
+
+    private void awaitCheck(ActionOrder order, Duration timeout)
+            throws IOException, InterruptedException {
+        Check check = Check.parse(order.getSubject());
+        var _ = preview(order); // a missing hook does not come by waiting
+        long began = System.nanoTime();
+        while (true) {
+            try {
+                probe(check, order, timeout);
+                return;
+            } catch (IOException e) {
+                long elapsed = System.nanoTime() - began;
+                if (elapsed > timeout.toNanos()) {
+                    throw new IOException(
+                            "It has not passed within %s: %s"
+                                    .formatted(TimeSpan.of(timeout), ErrorText.of(e)),
+                            e);
+                }
+                Thread.sleep(POLL_INTERVAL.plusNanos(elapsed / 50));
+            }
+        }
+    }
+
+    private void probe(Check check, ActionOrder order, Duration timeout) throws IOException {
+        switch (check) {
+            case Check.Hook _ -> runHook(order, timeout);
+            case Check.Port(Endpoint endpoint) -> {
+                try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+                    socket.connect(
+                            new InetSocketAddress(endpoint.host(), endpoint.port().orElseThrow()),
+                            PROBE_TIMEOUT_MILLIS);
+                }
+            }
+            case Check.Url(URI uri) -> {
+                HttpURLConnection connection =
+                        (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
+                try {
+                    connection.setInstanceFollowRedirects(false);
+                    connection.setConnectTimeout(PROBE_TIMEOUT_MILLIS);
+                    connection.setReadTimeout(PROBE_TIMEOUT_MILLIS);
+                    int status = connection.getResponseCode();
+                    if (status < 200 || status >= 400) {
+                        throw new IOException("HTTP status " + status);
+                    }
+                } finally {
+                    connection.disconnect();
+                }
+            }
+        }
+    }
+}
