@@ -43,6 +43,7 @@ class LayeringTest {
                     "jobs",
                     "schedule",
                     "grouprestore",
+                    "plans",
                     "methods",
                     "view",
                     "health",

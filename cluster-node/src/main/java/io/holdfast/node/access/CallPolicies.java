@@ -37,6 +37,7 @@ import io.holdfast.node.api.MethodApi.Push;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OwnerApi.Writing;
 import io.holdfast.node.api.PieceApi.FrameRequest;
+import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.service.routing.LeaderRouter;
 import java.util.List;
 import java.util.Map;
@@ -104,6 +105,20 @@ public final class CallPolicies {
                 audited("cancelGroupRestore", LEADER, clusterWide(RESTORE)),
                 unaudited("groupRestores", LOCAL, clusterWide(VIEW)),
                 unaudited("groupRestore", LOCAL, clusterWide(VIEW)),
+
+                // Recovery plans
+                audited("startPlan", LEADER, withHandler(RESTORE, PlanAccess::startPlan)),
+                audited("controlPlan", LEADER, withHandler(RESTORE, PlanAccess::controlPlan)),
+                audited("warm", LEADER, forClient(RESTORE, PlanApi.WarmRequest::client))
+                        .as("update stand-in"),
+                unaudited("plans", PREFER_LEADER, withFilterIfLimited(VIEW, PlanAccess::plans)),
+                unaudited(
+                        "planRuns", PREFER_LEADER, withFilterIfLimited(VIEW, PlanAccess::planRuns)),
+                unaudited("planRun", PREFER_LEADER, withHandler(VIEW, PlanAccess::planRun)),
+                unaudited(
+                        "planScreens",
+                        PREFER_LEADER,
+                        withHandler(RESTORE, PlanAccess::planScreens)),
 
                 // Backups
                 unaudited("pieces", PREFER_LEADER, withHandlerIfLimited(VIEW, ScopedViews::pieces)),

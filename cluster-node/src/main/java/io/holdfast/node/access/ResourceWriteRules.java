@@ -164,6 +164,16 @@ final class ResourceWriteRules {
                 !rules.runBefore().equals(now.rules().runBefore())
                         || !rules.runAfter().equals(now.rules().runAfter()),
                 "choose the programs that run on " + name);
+        ClientScope restores = clientScope.withPermission(Permission.RESTORE);
+        if (now.warm()
+                && !restores.contains(next)
+                && was.filter(w ->
+                                w.warm()
+                                        && w.sources().equals(now.sources())
+                                        && w.drAddress().equals(now.drAddress()))
+                        .isEmpty()) {
+            throw restores.refusal("choose what is written to the stand-in of " + name);
+        }
         refuseIf(Uuids.parse(next.name()).isPresent(), "name a client like an id");
         refuseIf(
                 foreignAddresses.contains(now.address())

@@ -11,6 +11,7 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.RetentionView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.api.WarmCopyView;
 import io.holdfast.node.health.SpaceHealthChecks;
 import io.holdfast.node.init.EscrowedClientSecrets;
 import io.holdfast.replication.state.JobRecord;
@@ -27,6 +28,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -58,7 +60,15 @@ final class ScopedViews {
         Optional<ResourceView> whole = Optional.of(view);
         return switch (resource.type()) {
             case GROUP, SCHEDULE, POLICY, DEVICE, CATALOG, CONTACT, LINK -> whole;
-            case REPLICATION, REHEARSAL, REVOCATION, OPERATOR, OWNER, PORTAL, METHOD, VENDOR ->
+            case PLAN,
+                    REPLICATION,
+                    REHEARSAL,
+                    REVOCATION,
+                    OPERATOR,
+                    OWNER,
+                    PORTAL,
+                    METHOD,
+                    VENDOR ->
                     whole.filter(_ -> scope.isClusterWide());
             // A user who may edit a client must be able to write its secrets back unchanged.
             case CLIENT ->
@@ -148,6 +158,10 @@ final class ScopedViews {
                         scope.filter(scope.state().openJobs(), JobRecord::client).size(),
                         "unprotectedPieces",
                         scope.filter(scope.state().unprotectedPieces(), JobRecord::client).size(),
+                        "warm",
+                        scope.filter(
+                                Objects.requireNonNullElse(all.warm(), List.of()),
+                                WarmCopyView::client),
                         "waiting",
                         NULL_VALUE,
                         "notes",

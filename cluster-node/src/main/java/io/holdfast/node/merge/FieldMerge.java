@@ -19,6 +19,7 @@ final class FieldMerge {
                     Resource.Type.DEVICE,
                     Resource.Type.CONTACT,
                     Resource.Type.LINK,
+                    Resource.Type.PLAN,
                     Resource.Type.OWNER_NOTE);
 
     private FieldMerge() {}

@@ -119,6 +119,7 @@ final class ApiWiring {
                         core.mbrFile::current,
                         clock));
         apis.add(services.fileSearch);
+        apis.add(services.plans);
         apis.add(new BrowseService(router::queries, router, core.rpcClients, pieces));
         apis.add(new ImportService(router::queries, jobService, jobs.runner, certificates, clock));
         apis.add(new GroupRestoreService(router, stateStore, pieces, clock));

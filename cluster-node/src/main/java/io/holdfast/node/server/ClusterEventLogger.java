@@ -45,10 +45,12 @@ public final class ClusterEventLogger implements RaftHostEventListener {
         return switch (event) {
             // Written every second during a group restore. The leader logs the outcome.
             case StateChangeEvent.ResourceWritten e
-                    when e.after().type() == Resource.Type.GROUP_RESTORE ->
+                    when e.after().type() == Resource.Type.GROUP_RESTORE
+                            || e.after().type() == Resource.Type.PLAN_RUN ->
                     Optional.empty();
             case StateChangeEvent.ResourceRemoved e
-                    when e.resource().type() == Resource.Type.GROUP_RESTORE ->
+                    when e.resource().type() == Resource.Type.GROUP_RESTORE
+                            || e.resource().type() == Resource.Type.PLAN_RUN ->
                     Optional.empty();
             case StateChangeEvent.ResourceWritten e ->
                     Optional.of(

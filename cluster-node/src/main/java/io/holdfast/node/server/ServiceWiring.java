@@ -12,10 +12,14 @@ import io.holdfast.node.grouprestore.GroupRestorer;
 import io.holdfast.node.health.MethodHealthChecks;
 import io.holdfast.node.history.HistoryWriter;
 import io.holdfast.node.jobs.BackupResumer;
+import io.holdfast.node.plans.PlanContext;
+import io.holdfast.node.plans.PlanRunner;
+import io.holdfast.node.plans.WarmFollower;
 import io.holdfast.node.rehearsal.RehearsalRunner;
 import io.holdfast.node.service.backups.JobApiService;
 import io.holdfast.node.service.backups.JobService;
 import io.holdfast.node.service.backups.PieceService;
+import io.holdfast.node.service.backups.PlanService;
 import io.holdfast.node.service.enrolment.CertificateManager;
 import io.holdfast.node.service.owners.OwnerHealthCollector;
 import io.holdfast.node.service.resources.AddressChainCheck;
@@ -64,6 +68,7 @@ final class ServiceWiring {
     final JobService jobService;
     final JobApiService jobApi;
     final FileSearchService fileSearch;
+    final PlanService plans;
     final List<LeaderTask> leaderTasks;
 
     ServiceWiring(
@@ -262,8 +267,27 @@ final class ServiceWiring {
                         resumer.runOnce();
                     }
                 };
+        PlanContext planContext =
+                new PlanContext(
+                        stateStore,
+                        core.rpcClients,
+                        jobs.runner,
+                        jobs.progressTracker,
+                        jobService::openBackup,
+                        jobs.wal::isAdoptionPending,
+                        request -> wholeApi.get().switchover(request),
+                        audit,
+                        clock);
+        WarmFollower follower = new WarmFollower(planContext);
+        plans = new PlanService(router::queries, planContext, follower);
         leaderTasks =
                 List.of(
+                        LeaderTask.of("warm-stand-ins", ofSeconds(1), follower::runOnce),
+                        new LeaderTask(
+                                "plans",
+                                ofMillis(100),
+                                ofSeconds(5),
+                                () -> new PlanRunner(planContext, core.backoff::recordActivity)),
                         new LeaderTask(
                                 "scheduler",
                                 ofSeconds(1),

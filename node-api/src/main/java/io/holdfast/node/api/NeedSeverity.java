@@ -30,6 +30,7 @@ public final class NeedSeverity {
                     "not-theirs",
                     "orphaned",
                     "owner-asks",
+                    "plan-test",
                     "portal-ends",
                     "returned",
                     "row-set-aside",
@@ -39,6 +40,7 @@ public final class NeedSeverity {
                     "switchover",
                     "test",
                     "test-due",
+                    "warm-stopped",
                     "warned-backup");
 
     /** Critical before warning; then the cluster, ransomware, and other problems of clients. */

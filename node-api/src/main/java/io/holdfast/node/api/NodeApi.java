@@ -27,4 +27,5 @@ public interface NodeApi
                 JobSearchApi,
                 MethodApi,
                 OwnerApi,
-                PeopleApi {}
+                PeopleApi,
+                PlanApi {}

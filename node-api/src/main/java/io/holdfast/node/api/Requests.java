@@ -1,5 +1,6 @@
 package io.holdfast.node.api;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
@@ -91,9 +92,36 @@ public final class Requests {
             boolean dryRun,
             boolean numericOwners,
             @Nullable UUID operation,
-            @Nullable String grant) {
+            @Nullable String grant,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean delete) {
         public Restore {
             include = List.copyOf(include);
+        }
+
+        /** A restore that removes nothing. */
+        public Restore(
+                UUID piece,
+                String targetClient,
+                String targetPath,
+                @Nullable String from,
+                List<String> include,
+                @Nullable String overwrite,
+                boolean dryRun,
+                boolean numericOwners,
+                @Nullable UUID operation,
+                @Nullable String grant) {
+            this(
+                    piece,
+                    targetClient,
+                    targetPath,
+                    from,
+                    include,
+                    overwrite,
+                    dryRun,
+                    numericOwners,
+                    operation,
+                    grant,
+                    false);
         }
     }
 

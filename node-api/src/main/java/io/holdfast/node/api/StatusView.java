@@ -84,7 +84,8 @@ public record StatusView(
         List<String> notes,
         List<Alarm> alarms,
         @Nullable LinkView link,
-        @Nullable List<Waiting> waiting) {
+        @Nullable List<Waiting> waiting,
+        @Nullable List<WarmCopyView> warm) {
     public StatusView {
         members = List.copyOf(members);
         stores = List.copyOf(stores);
@@ -94,6 +95,81 @@ public record StatusView(
         needs = List.copyOf(needs);
         alarms = List.copyOf(alarms);
         waiting = waiting == null ? null : List.copyOf(waiting);
+        warm = warm == null ? null : List.copyOf(warm);
+    }
+
+    /** A status without warm stand-ins. */
+    public StatusView(
+            List<Need> needs,
+            UUID cluster,
+            String name,
+            String profile,
+            String node,
+            String site,
+            String role,
+            String mode,
+            String epoch,
+            String activeSite,
+            UUID lineage,
+            @Nullable String leader,
+            String replication,
+            @Nullable Moment replicationSince,
+            @Nullable Moment lastContact,
+            String ackPolicy,
+            boolean ackPolicyBinds,
+            @Nullable Level level,
+            @Nullable RpoAtRisk rpoAtRisk,
+            double rpoSeconds,
+            long appliedIndex,
+            long protectedIndex,
+            List<Member> members,
+            List<Store> stores,
+            List<CatalogState> catalogs,
+            List<ClientState> clients,
+            int openJobs,
+            int unprotectedPieces,
+            @Nullable String autoFailover,
+            @Nullable String autoFailoverRequires,
+            List<String> notes,
+            List<Alarm> alarms,
+            @Nullable LinkView link,
+            @Nullable List<Waiting> waiting) {
+        this(
+                needs,
+                cluster,
+                name,
+                profile,
+                node,
+                site,
+                role,
+                mode,
+                epoch,
+                activeSite,
+                lineage,
+                leader,
+                replication,
+                replicationSince,
+                lastContact,
+                ackPolicy,
+                ackPolicyBinds,
+                level,
+                rpoAtRisk,
+                rpoSeconds,
+                appliedIndex,
+                protectedIndex,
+                members,
+                stores,
+                catalogs,
+                clients,
+                openJobs,
+                unprotectedPieces,
+                autoFailover,
+                autoFailoverRequires,
+                notes,
+                alarms,
+                link,
+                waiting,
+                null);
     }
 
     public StatusView(

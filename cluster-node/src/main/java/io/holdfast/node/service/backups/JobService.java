@@ -30,6 +30,7 @@ import io.holdfast.standard.Job;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.RestoreFlags;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
 import io.holdfast.transport.wire.RemoteException;
@@ -38,6 +39,7 @@ import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -165,6 +167,23 @@ public record JobService(
                 Optional.empty());
     }
 
+    /** Opens a backup that a recovery plan has built. */
+    public void openBackup(Client client, Job job) {
+        StateQueries current = queries.get();
+        JobPlanner.requireRunnable(current, client, job);
+        open(
+                new StateCommand.JobOpened(
+                        ExpiryLockPlanner.withLock(
+                                current,
+                                client,
+                                job,
+                                clock.instant(),
+                                filter -> pieces.availableRows(current, filter)),
+                        "backup",
+                        client.id(),
+                        "incremental"));
+    }
+
     static void requireNotSuspended(StateQueries queries, Client client) {
         queries.suspensionReason(client, queries.activeSite())
                 .ifPresent(why -> {
@@ -218,6 +237,12 @@ public record JobService(
                         request.numericOwners(),
                         grant,
                         id);
+        if (request.delete()) {
+            requireDeletable(request, ofOwner);
+            job =
+                    JobPlanner.withOutputParams(
+                            job, List.of(Identifier.positional(RestoreFlags.DELETE)));
+        }
         job.pairs()
                 .forEach(pair -> {
                     queries.toPhysicalForRead(pair.input(), row.piece());
@@ -241,6 +266,26 @@ public record JobService(
                         target.id(),
                         ""));
         return job(id);
+    }
+
+    private static void requireDeletable(Requests.Restore request, boolean ofOwner) {
+        if (ofOwner) {
+            throw ApiException.forbidden(
+                    "Refused: a data owner's restore removes no files", "Ask an operator");
+        }
+        if (Source.isNamed(request.targetPath()) && !Source.parse(request.targetPath()).isTree()) {
+            throw ApiException.usage(
+                    "--delete is for folders, and "
+                            + request.targetPath()
+                            + " is restored as a whole",
+                    "Omit it");
+        }
+        if (!Set.of(Overwrite.CHANGED, Overwrite.ALWAYS)
+                .contains(parseOverwrite(request.overwrite()))) {
+            throw ApiException.usage(
+                    "--delete makes the target equal to the backup, so it must replace files too",
+                    "Add --overwrite changed");
+        }
     }
 
     private static Overwrite parseOverwrite(@Nullable String word) {

@@ -278,6 +278,11 @@ public record ResourceService(
                     "Refused: only the leader can write a pool's map",
                     "Name its members: holdfast device set NAME --storages NODES");
         }
+        if (resource.type() == Resource.Type.PLAN_RUN) {
+            throw ApiException.usage(
+                    "Refused: the runs of plans have their own commands",
+                    "See: holdfast plan --help");
+        }
         if (resource.type() == Resource.Type.GROUP_RESTORE) {
             throw ApiException.usage(
                     "Refused: group restores have their own commands",

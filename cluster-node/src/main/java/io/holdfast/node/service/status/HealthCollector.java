@@ -14,6 +14,7 @@ import io.holdfast.node.health.GroupRestoreHealthChecks;
 import io.holdfast.node.health.HealthChecks;
 import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.node.health.MachineHealthChecks;
+import io.holdfast.node.health.PlanHealthChecks;
 import io.holdfast.node.health.PoolHealthChecks;
 import io.holdfast.node.health.SpaceHealthChecks;
 import io.holdfast.node.site.PeerMonitor;
@@ -134,6 +135,7 @@ public final class HealthCollector {
         StateQueries queries = StateQueries.of(state);
         facts.addAll(BackupFreshnessCache.facts(queries, clock.instant()));
         facts.addAll(GroupRestoreHealthChecks.facts(state, now));
+        PlanHealthChecks.facts(queries, now).forEach(facts::add);
         facts.addAll(BackupMarkHealthChecks.facts(queries));
         facts.addAll(MachineHealthChecks.facts(queries));
         Supplier<Set<String>> devices = Suppliers.memoize(() -> deviceSubjects(queries));

@@ -14,6 +14,7 @@ import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.JobDrainPlanner;
 import io.holdfast.node.jobs.WaitReason;
 import io.holdfast.node.merge.ReconcileReport;
+import io.holdfast.node.plans.WarmCopies;
 import io.holdfast.node.site.PeerMonitor;
 import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.state.NodeRpcClients;
@@ -172,7 +173,8 @@ public final class StatusService {
                 notes(state, stores.join()),
                 healthCollector.alarms().stream().map(StatusService::alarm).toList(),
                 shipping.linkView(active, peerMonitor).orElse(null),
-                controller.isServing() ? WaitReason.count(waitReasons.get()) : null);
+                controller.isServing() ? WaitReason.count(waitReasons.get()) : null,
+                WarmCopies.views(queries, Micros.now(clock)));
     }
 
     private static StatusView.Alarm alarm(SecurityAlarmLog.Alarm alarm) {

@@ -402,6 +402,19 @@ public final class WalShipping {
                 isLeader.getAsBoolean() ? isAdoptionPending(queries.state(), client, all) : null);
     }
 
+    /** Whether a client has stored WAL that is not a backup yet, because its job was interrupted. */
+    public boolean isAdoptionPending(UUID id) {
+        StateQueries queries = stateStore.queries();
+        return queries.client(id).stream()
+                .anyMatch(client ->
+                        client.view().walSources().stream()
+                                .anyMatch(source ->
+                                        isAdoptionPending(
+                                                queries.state(),
+                                                client,
+                                                WalJobRules.of(queries.state(), id, source))));
+    }
+
     private boolean isAdoptionPending(ClusterState state, Client client, WalJobRules rules) {
         return MACHINES.stream()
                         .anyMatch(machine ->

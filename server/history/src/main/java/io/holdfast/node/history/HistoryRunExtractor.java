@@ -38,7 +38,7 @@ final class HistoryRunExtractor {
                     job.state().isComplete()
                             || (job.state() == JobState.FAILED
                                     && job.reason() != EndReason.REFUSED);
-            return job.isRestore() && ended && !JobPlanner.isDryRun(job.job())
+            return job.isRestore() && ended && !JobPlanner.isPreparation(job.job())
                     ? Optional.of(
                             job.state().isComplete() ? Outcome.RESTORED : Outcome.RESTORE_FAILED)
                     : Optional.empty();

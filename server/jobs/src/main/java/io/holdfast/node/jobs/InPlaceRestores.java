@@ -142,7 +142,7 @@ public final class InPlaceRestores {
     }
 
     /** The time up to which a job restores data; 0 for a backup, or if the restored backup's job is forgotten. */
-    static long restorePointMicros(ClusterState state, JobRecord job) {
+    public static long restorePointMicros(ClusterState state, JobRecord job) {
         Optional<UUID> piece = JobPlanner.pieceOf(job.job()).filter(_ -> job.isRestore());
         return state.jobsOf(job.client()).stream()
                 .flatMap(backup -> backup.row().stream())

@@ -575,7 +575,11 @@ final class JobFinalizer {
         Job.Pair pair = job.job().pairs().getFirst();
         try {
             Identifier stored = job.isBackup() ? pair.output() : pair.input();
-            Endpoint storage = stateStore.queries().toPhysical(stored).endpoint();
+            StateQueries queries =
+                    job.isBackup()
+                            ? stateStore.queries()
+                            : JobMachine.addressResolver(stateStore.queries(), job);
+            Endpoint storage = queries.toPhysical(stored).endpoint();
             // For a pool, sum over the members that respond.
             List<String> stores =
                     PoolQueries.stores(stateStore.state(), storage).stream()

@@ -5,6 +5,7 @@ import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Site;
 import java.util.List;
@@ -26,8 +27,20 @@ public final class JobMachine {
         return JobPlanner.withOutputParam(backup, OTHER_MACHINE_PARAM, Long.toString(timeMicros));
     }
 
+    /** Redirects a restore to the machine and the store of the passive site. The param is the input's, which methods do not read. */
+    public static Job restoreOnOtherMachine(Job restore) {
+        return JobPlanner.withInputParam(restore, Identifier.positional(OTHER_MACHINE_PARAM));
+    }
+
     public static boolean isOnOtherMachine(JobRecord job) {
-        return job.isBackup() && JobPlanner.output(job).param(OTHER_MACHINE_PARAM).isPresent();
+        return job.isBackup()
+                ? JobPlanner.output(job).param(OTHER_MACHINE_PARAM).isPresent()
+                : JobPlanner.input(job).has(OTHER_MACHINE_PARAM);
+    }
+
+    /** A restore on the other machine, such as the update of a warm stand-in, must not delay the client's backups. */
+    static boolean takesClientSlot(JobRecord job) {
+        return job.jobKind().takesClientSlot() && !(job.isRestore() && isOnOtherMachine(job));
     }
 
     /** The site of the job's machine: DR for the stand-in. */

@@ -186,11 +186,12 @@ public final class JobOrderFactory {
         pair.output()
                 .param(JobPlanner.GRANT_PARAM)
                 .ifPresent(grant -> restore.setGrant(JobPlanner.parseGrant(grant)));
+        StateQueries machine = JobMachine.addressResolver(queries, job);
         return JobOrder.newBuilder()
                 .setContext(context)
                 .setJob(WireCodec.bytes(job.id()))
-                .setInput(queries.toPhysicalForRead(pair.input(), row.piece()).toString())
-                .setOutput(queries.toPhysical(JobPlanner.withoutGrant(pair.output())).toString())
+                .setInput(machine.toPhysicalForRead(pair.input(), row.piece()).toString())
+                .setOutput(machine.toPhysical(JobPlanner.withoutGrant(pair.output())).toString())
                 .setRestore(restore)
                 .build();
     }

@@ -20,6 +20,7 @@ import io.holdfast.standard.Identifier.Param.Positional;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.RestoreFlags;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
@@ -108,7 +109,7 @@ public final class JobPlanner {
     }
 
     /** @param parts the absolute paths in {@code source} and the named sources to back up; empty for all of {@code source} */
-    static Job backup(
+    public static Job backup(
             StateQueries queries,
             Client client,
             String source,
@@ -139,12 +140,35 @@ public final class JobPlanner {
     }
 
     static Job withOutputParam(Job backup, String key, String value) {
-        Identifier old = location(backup);
-        List<Identifier.Param> params = new ArrayList<>(old.params());
-        params.add(new KeyValue(key, value));
-        Identifier output = new Identifier(old.endpoint(), old.method(), params, old.location());
-        Identifier input = backup.pairs().getFirst().input();
-        return new Job(backup.id(), Optional.empty(), List.of(new Job.Pair(input, output)));
+        return withOutputParams(backup, List.of(new KeyValue(key, value)));
+    }
+
+    public static Job withOutputParams(Job job, List<Identifier.Param> more) {
+        return withParams(job, List.of(), more);
+    }
+
+    public static Job withInputParam(Job job, Identifier.Param param) {
+        return withParams(job, List.of(param), List.of());
+    }
+
+    private static Job withParams(
+            Job job, List<Identifier.Param> input, List<Identifier.Param> output) {
+        Job.Pair pair = job.pairs().getFirst();
+        return new Job(
+                job.id(),
+                Optional.empty(),
+                List.of(
+                        new Job.Pair(
+                                withParams(pair.input(), input),
+                                withParams(pair.output(), output))));
+    }
+
+    private static Identifier withParams(Identifier old, List<Identifier.Param> more) {
+        return new Identifier(
+                old.endpoint(),
+                old.method(),
+                Stream.concat(old.params().stream(), more.stream()).toList(),
+                old.location());
     }
 
     /** Returns a copy of a backup job that reads from a snapshot. */
@@ -268,12 +292,20 @@ public final class JobPlanner {
         return restore.pairs().getFirst().output().params().contains(DRY_RUN);
     }
 
-    /** Whether a restore writes all of its piece: no chosen paths, and no dry run. */
+    /** Whether a restore only prepares or tests a recovery, so that it counts in no history of restores. */
+    public static boolean isPreparation(Job restore) {
+        return isDryRun(restore)
+                || location(restore).has(RestoreFlags.WARM)
+                || location(restore).has(RestoreFlags.TEST);
+    }
+
+    /** Whether a restore writes all of its piece: no chosen paths, not only a difference, and no dry run. */
     public static boolean writesWholePiece(Job restore) {
         Identifier output = restore.pairs().getFirst().output();
         return output.param(FROM_PARAM).isEmpty()
                 && includes(output).isEmpty()
-                && !output.params().contains(DRY_RUN);
+                && !output.has(RestoreFlags.IN_PLACE)
+                && !isPreparation(restore);
     }
 
     static boolean hasNumericOwners(Job restore) {

@@ -362,7 +362,7 @@ public final class JobRunner implements AutoCloseable {
             if (job.isPresent()) {
                 new OtherMachineBackups(stateStore, rpcClients, this::follow)
                         .runBefore(job.get(), follower.timeouts::isStopRequested);
-                if (job.get().jobKind().takesClientSlot()) {
+                if (JobMachine.takesClientSlot(job.get())) {
                     clientSlot.acquireClientSlot(job.get().client());
                 }
                 clearWaiting(id, follower);

@@ -29,12 +29,17 @@ public final class MixedVersionGuard {
     public static final MixedVersionGuard NONE = new MixedVersionGuard(Map::of);
 
     private static final Release V0_3 = new Release(0, 3, 0);
+    private static final Release V0_4 = new Release(0, 4, 0);
 
     /** A resource type, field or value, and the first release that supports it. */
     private record Feature(Release since, Resource.Type type, Predicate<Resource> isUsed) {}
 
     private static final List<Feature> FEATURES =
             List.of(
+                    new Feature(V0_4, Resource.Type.PLAN, _ -> true),
+                    new Feature(V0_4, Resource.Type.PLAN_RUN, _ -> true),
+                    new Feature(
+                            V0_4, Resource.Type.CLIENT, anyField(List.of(ClientResource.WARM_KEY))),
                     new Feature(V0_3, Resource.Type.LINK, _ -> true),
                     // A node of 0.2 cannot read the policy.
                     new Feature(

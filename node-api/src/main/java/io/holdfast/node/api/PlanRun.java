@@ -1,0 +1,203 @@
+package io.holdfast.node.api;
+
+import io.holdfast.standard.Letters;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A run or a test of a recovery plan. The cluster state stores it in this form.
+ *
+ * @param by the operator who started it, or {@code schedule}
+ * @param site where the clients are to run
+ * @param from the site that was active at its start
+ * @param tasks in the order of their stages
+ */
+public record PlanRun(
+        PlanApi.PlanStart request,
+        String by,
+        String site,
+        String from,
+        State state,
+        Moment started,
+        @Nullable Moment ended,
+        List<Stage> stages,
+        List<Task> tasks) {
+    public PlanRun {
+        stages = List.copyOf(stages);
+        tasks = List.copyOf(tasks);
+    }
+
+    /** The states of a run. */
+    public enum State {
+        RUNNING,
+        /** A task has failed, and the run waits for retry, skip or cancel. */
+        STOPPED,
+        COMPLETE,
+        /** It has ended, but a task was skipped or has a warning, or a test missed an RTO. */
+        COMPLETE_WITH_WARNINGS,
+        /** A task of a test or of a dry run has failed. */
+        FAILED,
+        CANCELLED;
+
+        public boolean hasEnded() {
+            return this != RUNNING && this != STOPPED;
+        }
+    }
+
+    /**
+     * A part of a run, which begins when the one before has ended: a step of the plan, or a phase of a move.
+     *
+     * @param rtoSeconds the shortest RTO of its clients, counted from the run's start
+     */
+    public record Stage(String name, @Nullable Long rtoSeconds) {}
+
+    /** What a task does. Within a stage, a client's tasks run in this order. */
+    public enum Kind {
+        /** Runs a stop hook, or shuts a guest down. */
+        STOP,
+        /** Backs up the outdated machine before it is overwritten. */
+        SAVE,
+        LAST_BACKUP,
+        /** Waits until the WAL is stored up to now. */
+        LAST_WAL,
+        SHUTDOWN,
+        WARM,
+        SWITCHOVER,
+        RESTORE,
+        /** Runs a start hook, or starts a guest. */
+        START,
+        CHECK,
+        /** Starts the first backup of the recovered machine. */
+        BACKUP;
+
+        public String words() {
+            return Letters.lower(name()).replace('_', ' ').replace("wal", "WAL");
+        }
+    }
+
+    /** The states of a task. */
+    public enum TaskState {
+        WAITING,
+        RUNNING,
+        /** The guest runs, while its disks are still being copied. */
+        COPYING,
+        DONE,
+        WARNING,
+        FAILED,
+        SKIPPED;
+
+        /** Whether what follows the task may begin. */
+        public boolean letsPass() {
+            return this != WAITING && this != RUNNING && this != FAILED;
+        }
+    }
+
+    /**
+     * One thing that a run does.
+     *
+     * @param stage an index of {@link #stages}
+     * @param client absent for the switchover
+     * @param machine the site of the client's machine that it acts on
+     * @param subject a source, a hook or a check; may be empty
+     * @param attempt counts the retries
+     */
+    public record Task(
+            int stage,
+            Kind kind,
+            @Nullable UUID client,
+            String clientName,
+            String machine,
+            String subject,
+            long timeoutSeconds,
+            int attempt,
+            Progress progress) {
+        public Task with(Progress next) {
+            return new Task(
+                    stage,
+                    kind,
+                    client,
+                    clientName,
+                    machine,
+                    subject,
+                    timeoutSeconds,
+                    attempt,
+                    next);
+        }
+
+        public Task retried() {
+            return new Task(
+                    stage,
+                    kind,
+                    client,
+                    clientName,
+                    machine,
+                    subject,
+                    timeoutSeconds,
+                    attempt + 1,
+                    Progress.NONE);
+        }
+
+        public TaskState state() {
+            return progress.state();
+        }
+
+        /** As in {@code restore db1 /srv}. */
+        public String title() {
+            return (kind.words() + " " + clientName + " " + subject).strip();
+        }
+    }
+
+    /** How far a task is. */
+    public record Progress(
+            TaskState state,
+            @Nullable Moment started,
+            @Nullable Moment ended,
+            @Nullable UUID job,
+            String message) {
+        public static final Progress NONE = new Progress(TaskState.WAITING, null, null, null, "");
+    }
+
+    public UUID id() {
+        return request.id();
+    }
+
+    /** Whether it is neither a test nor a dry run. */
+    public boolean changesClients() {
+        return !request.test() && !request.dryRun();
+    }
+
+    /** {@code run}, {@code test} or {@code dry run}. */
+    public String noun() {
+        return request.test() ? "test" : request.dryRun() ? "dry run" : "run";
+    }
+
+    public List<UUID> clients() {
+        return tasks.stream().map(Task::client).filter(Objects::nonNull).distinct().toList();
+    }
+
+    public List<Task> tasksOf(int stage) {
+        return tasks.stream().filter(task -> task.stage() == stage).toList();
+    }
+
+    /** The seconds from the run's start to a stage's end; empty until then. */
+    public Optional<Double> secondsUntilEndOf(int stage) {
+        List<Moment> ends = tasksOf(stage).stream().map(task -> task.progress().ended()).toList();
+        return ends.stream().anyMatch(Objects::isNull)
+                ? Optional.empty()
+                : ends.stream()
+                        .map(end -> (end.micros() - started.micros()) / 1e6)
+                        .max(Double::compare);
+    }
+
+    public boolean missesRto(int stage) {
+        Long rto = stages.get(stage).rtoSeconds();
+        return rto != null && secondsUntilEndOf(stage).filter(seconds -> seconds > rto).isPresent();
+    }
+
+    public PlanRun with(State next, @Nullable Moment end, List<Task> nextTasks) {
+        return new PlanRun(request, by, site, from, next, started, end, stages, nextTasks);
+    }
+}

@@ -1,0 +1,98 @@
+package io.holdfast.node.health;
+
+import io.holdfast.node.api.PlanRun;
+import io.holdfast.node.api.WarmCopyView;
+import io.holdfast.node.health.HealthChecks.Fact;
+import io.holdfast.node.plans.RunStore;
+import io.holdfast.node.plans.WarmCopies;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.standard.PlanResource;
+import io.holdfast.standard.Resource;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The {@link HealthChecks} for warm stand-ins and recovery plans. Pure. */
+public final class PlanHealthChecks {
+    private PlanHealthChecks() {}
+
+    public static Stream<Fact> facts(StateQueries queries, long nowMicros) {
+        List<Fact> facts = new ArrayList<>();
+        WarmCopies.views(queries, nowMicros).forEach(copy -> factOf(copy).ifPresent(facts::add));
+        Set<String> tested = new HashSet<>();
+        for (RunStore.Stored stored : RunStore.all(queries.state())) {
+            PlanRun run = stored.run();
+            String plan = run.request().plan();
+            if (run.state() == PlanRun.State.STOPPED) {
+                facts.add(
+                        fact(
+                                "plan-stopped",
+                                run,
+                                "The run of plan %s has stopped. %s"
+                                        .formatted(plan, firstFailure(run))));
+            } else if (run.request().test()
+                    && run.state().hasEnded()
+                    && run.state() != PlanRun.State.CANCELLED
+                    && tested.add(plan)
+                    && (plan.equals(PlanResource.CRITICAL)
+                            || queries.state().resource(Resource.Type.PLAN, plan).isPresent())) {
+                testFact(run).ifPresent(facts::add);
+            }
+        }
+        return facts.stream();
+    }
+
+    private static Optional<Fact> factOf(WarmCopyView copy) {
+        boolean isStopped = copy.state() == WarmCopyView.State.STOPPED;
+        if (!isStopped && copy.state() != WarmCopyView.State.FAILED) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Fact.stated(
+                        "warm-stopped",
+                        "client " + copy.clientName(),
+                        "The stand-in of client %s does not follow the backups of %s: %s"
+                                .formatted(copy.clientName(), copy.source(), copy.message()),
+                        isStopped
+                                ? "holdfast client warm " + copy.clientName() + " --overwrite"
+                                : "holdfast jobs " + copy.job()));
+    }
+
+    private static Optional<Fact> testFact(PlanRun test) {
+        String plan = test.request().plan();
+        if (test.state() == PlanRun.State.FAILED) {
+            return Optional.of(
+                    fact(
+                            "plan-test",
+                            test,
+                            "The last test of plan %s has failed. %s"
+                                    .formatted(plan, firstFailure(test))));
+        }
+        return IntStream.range(0, test.stages().size())
+                .filter(test::missesRto)
+                .mapToObj(stage ->
+                        fact(
+                                "plan-test",
+                                test,
+                                "In the last test of plan %s, step '%s' has missed its RTO"
+                                        .formatted(plan, test.stages().get(stage).name())))
+                .findFirst();
+    }
+
+    private static String firstFailure(PlanRun run) {
+        return run.tasks().stream()
+                .filter(task -> task.state() == PlanRun.TaskState.FAILED)
+                .map(task -> "Failed: " + task.title() + ": " + task.progress().message())
+                .findFirst()
+                .orElse("");
+    }
+
+    private static Fact fact(String kind, PlanRun run, String message) {
+        return Fact.stated(
+                kind, "plan " + run.request().plan(), message, "holdfast plan runs " + run.id());
+    }
+}

@@ -1,0 +1,55 @@
+package io.holdfast.node.plans;
+
+import io.holdfast.node.api.Audit;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.jobs.JobProgressTracker;
+import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Micros;
+import io.holdfast.standard.Uuid7;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.UUID;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * The parts of the leader through which plans and warm stand-ins act.
+ *
+ * @param openBackup opens a backup with its lock, subject to the ack policy
+ * @param isWalUnlisted whether a client has stored WAL that is not yet a backup, because its job was interrupted
+ * @param switchover blocks until the switchover has ended
+ */
+public record PlanContext(
+        RaftClusterStateStore stateStore,
+        NodeRpcClients rpcClients,
+        JobRunner jobRunner,
+        JobProgressTracker progressTracker,
+        BiConsumer<Client, Job> openBackup,
+        Predicate<UUID> isWalUnlisted,
+        Consumer<Requests.Switchover> switchover,
+        Audit audit,
+        InstantSource clock) {
+    void open(StateCommand.JobOpened job) {
+        stateStore.submit(job, job.job().id());
+        jobRunner.follow(job.job().id());
+    }
+
+    long nowMicros() {
+        return Micros.now(clock);
+    }
+
+    Moment now() {
+        return Moment.of(nowMicros());
+    }
+
+    UUID newId() {
+        return Uuid7.of(clock.millis(), new SecureRandom());
+    }
+}

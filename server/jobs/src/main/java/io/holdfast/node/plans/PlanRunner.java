@@ -1,0 +1,270 @@
+package io.holdfast.node.plans;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.PlanApi;
+import io.holdfast.node.api.PlanRun;
+import io.holdfast.node.api.PlanRun.Task;
+import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Deed;
+import io.holdfast.standard.PlanResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.ScheduleResource;
+import io.holdfast.standard.Site;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Advances the runs of the cluster state while this node leads; each leadership has one, and one thread that calls {@link #run}.
+ * Each task has a {@link TaskWorker}. Results are saved before the next stage begins, and otherwise once a second: a new leader
+ * repeats the tasks whose results are lost, and they find their jobs again.
+ */
+public final class PlanRunner implements Runnable {
+    private static final Logger LOG = LoggerFactory.getLogger(PlanRunner.class);
+    private static final long SAVE_INTERVAL_MICROS = 1_000_000;
+
+    private final PlanContext context;
+    private final Runnable keepAwake;
+    private final Map<UUID, Active> activeRuns = new HashMap<>();
+    private final Map<String, Instant> lastScheduledTests = new HashMap<>();
+
+    /** A run with the results that are not saved yet. */
+    private static final class Active {
+        final Map<Integer, TaskWorker> workers = new HashMap<>();
+        RunStore.Stored stored;
+        PlanRun run;
+        long savedMicros;
+
+        Active(RunStore.Stored stored) {
+            this.stored = stored;
+            this.run = stored.run();
+        }
+    }
+
+    /** @param keepAwake keeps the node from slowing its rounds */
+    public PlanRunner(PlanContext context, Runnable keepAwake) {
+        this.context = context;
+        this.keepAwake = keepAwake;
+    }
+
+    @Override
+    public void run() {
+        ClusterState state = context.stateStore().state();
+        if (state.pendingSwitchover().isPresent()) {
+            return; // it waits for writes to stop; the other site continues the runs
+        }
+        for (RunStore.Stored stored : RunStore.all(state)) {
+            try {
+                advance(stored, state.epoch().site());
+            } catch (ApiException e) {
+                LOG.info(
+                        "Run {} continues in the next round: {}",
+                        stored.run().id(),
+                        e.getMessage());
+            }
+        }
+        startScheduledTests(StateQueries.of(state));
+    }
+
+    private void advance(RunStore.Stored stored, Site activeSite) {
+        UUID id = stored.run().id();
+        if (stored.run().state().hasEnded()) {
+            Optional.ofNullable(activeRuns.remove(id))
+                    .ifPresent(active -> active.workers.values().forEach(TaskWorker::cancel));
+            return;
+        }
+        Active active = activeRuns.computeIfAbsent(id, _ -> new Active(stored));
+        if (active.stored.version() != stored.version()) {
+            active.stored = stored; // retry or skip, or a save whose outcome was unknown
+            active.run = stored.run();
+        }
+        Moment now = context.now();
+        if (RunRules.isOvertaken(active.run, activeSite)) {
+            save(
+                    active,
+                    RunRules.cancel(
+                            active.run,
+                            "Cancelled, because site " + activeSite.word() + " has become active",
+                            now));
+            return;
+        }
+        PlanRun next = RunRules.settle(withReadyTasksBegun(withResults(active), now), now);
+        if (!next.equals(stored.run())
+                && (next.state() != stored.run().state()
+                        || lastBegunStage(next) != lastBegunStage(stored.run())
+                        || now.micros() - active.savedMicros >= SAVE_INTERVAL_MICROS)) {
+            save(active, next);
+        }
+        active.run = next;
+        for (int i = 0; i < next.tasks().size(); i++) {
+            if (RunRules.isActive(next.tasks().get(i))) {
+                keepAwake.run();
+                active.workers.computeIfAbsent(i, index -> TaskWorker.start(context, next, index));
+            }
+        }
+    }
+
+    private static int lastBegunStage(PlanRun run) {
+        return run.tasks().stream()
+                .filter(task -> task.state() != TaskState.WAITING)
+                .mapToInt(Task::stage)
+                .max()
+                .orElse(-1);
+    }
+
+    private static PlanRun withResults(Active active) {
+        List<Task> tasks = new ArrayList<>(active.run.tasks());
+        active.workers
+                .entrySet()
+                .removeIf(worker ->
+                        worker.getValue().attempt() != tasks.get(worker.getKey()).attempt());
+        active.workers.forEach((index, worker) -> {
+            if (RunRules.isActive(tasks.get(index))) {
+                tasks.set(index, tasks.get(index).with(worker.progress()));
+            }
+        });
+        return active.run.with(active.run.state(), null, tasks);
+    }
+
+    private static PlanRun withReadyTasksBegun(PlanRun run, Moment now) {
+        List<Task> tasks = new ArrayList<>(run.tasks());
+        for (int index : RunRules.ready(run)) {
+            tasks.set(
+                    index,
+                    tasks.get(index)
+                            .with(new PlanRun.Progress(TaskState.RUNNING, now, null, null, "")));
+        }
+        return run.with(run.state(), null, tasks);
+    }
+
+    private void save(Active active, PlanRun run) {
+        context.stateStore().submit(active.stored.update(run));
+        RunStore.Stored saved = RunStore.require(context.stateStore().state(), run.id());
+        if (saved.run().equals(run)) {
+            active.stored = saved;
+        }
+        active.savedMicros = context.nowMicros();
+        if (run.state().hasEnded()) {
+            context.audit()
+                    .note(
+                            new Deed(
+                                    run.by(),
+                                    "end " + run.noun() + " of plan",
+                                    run.request().plan(),
+                                    run.state() == PlanRun.State.COMPLETE
+                                                    || run.state()
+                                                            == PlanRun.State.COMPLETE_WITH_WARNINGS
+                                            ? Deed.Result.DONE
+                                            : Deed.Result.FAILED,
+                                    run.id() + " is " + run.state()));
+            RunStore.prune(context.stateStore().state(), run).forEach(context.stateStore()::submit);
+        }
+    }
+
+    /** A test that was missed while no node led is made up for, unless the plan was never tested. */
+    private void startScheduledTests(StateQueries queries) {
+        ClusterState state = queries.state();
+        for (VersionedResource stored : state.resources(Resource.Type.PLAN)) {
+            String name = stored.resource().name();
+            Optional<ScheduleResource> schedule =
+                    Optional.ofNullable(
+                                    stored.resource().info().get(PlanResource.TEST_SCHEDULE_KEY))
+                            .flatMap(text -> state.resource(Resource.Type.SCHEDULE, text))
+                            .map(found -> ScheduleResource.of(found.resource()));
+            if (schedule.isEmpty() || queries.activeSite() != Site.LOCAL) {
+                lastScheduledTests.remove(name);
+                continue;
+            }
+            Instant now = context.clock().instant();
+            Optional<PlanRun> last = RunStore.tests(state, name).findFirst();
+            Instant since =
+                    lastScheduledTests.computeIfAbsent(
+                            name,
+                            _ ->
+                                    last.map(run ->
+                                                    Instant.ofEpochMilli(
+                                                            run.started().micros() / 1000))
+                                            .orElse(now));
+            if (last.filter(run -> !run.state().hasEnded()).isPresent()
+                    || schedule.get()
+                            .cron()
+                            .next(since.atZone(schedule.get().zone()))
+                            .toInstant()
+                            .isAfter(now)) {
+                continue;
+            }
+            lastScheduledTests.put(name, now);
+            try {
+                var request =
+                        new PlanApi.PlanStart(
+                                context.newId(), name, true, null, false, null, false, false, null);
+                var _ = start(context, request, "schedule");
+            } catch (ApiException e) {
+                LOG.warn("Plan {} is not tested: {}", name, e.getMessage());
+            }
+        }
+    }
+
+    /**
+     * Stores a new run, which the leader then picks up. A run cancels the tests and stopped runs of its clients.
+     *
+     * @throws ApiException if another run is at work on one of its clients
+     */
+    public static synchronized PlanRun start(
+            PlanContext context, PlanApi.PlanStart request, String by) {
+        StateQueries queries = context.stateStore().queries();
+        Optional<RunStore.Stored> known = RunStore.find(queries.state(), request.id());
+        if (known.isPresent()) {
+            return known.get().run();
+        }
+        PlanRun run = RunPlanner.plan(queries, request, by, context.now());
+        List<RunStore.Stored> rivals =
+                RunStore.all(queries.state()).stream()
+                        .filter(other ->
+                                !other.run().state().hasEnded()
+                                        && !other.run().request().dryRun()
+                                        && !request.dryRun())
+                        .filter(other ->
+                                !Collections.disjoint(
+                                        Set.copyOf(other.run().clients()), run.clients()))
+                        .toList();
+        for (RunStore.Stored rival : rivals) {
+            PlanRun other = rival.run();
+            boolean yields = other.request().test() || other.state() == PlanRun.State.STOPPED;
+            if (!(run.changesClients() && yields)
+                    && !RunRules.isOvertaken(other, queries.activeSite())) {
+                throw ApiException.refused(
+                        "A %s of plan %s has some of these clients, and has not ended"
+                                .formatted(other.noun(), other.request().plan()),
+                        "Follow it: holdfast plan runs %s --wait. Or end it: holdfast plan cancel %1$s"
+                                .formatted(other.id()));
+            }
+        }
+        for (RunStore.Stored rival : rivals) {
+            context.stateStore()
+                    .submit(
+                            new RunStore.Stored(rival.run(), StateCommand.ANY_VERSION)
+                                    .update(
+                                            RunRules.cancel(
+                                                    rival.run(),
+                                                    "Cancelled for run " + run.id(),
+                                                    context.now())));
+        }
+        context.stateStore()
+                .submit(new RunStore.Stored(run, StateCommand.MUST_NOT_EXIST).update(run));
+        return run;
+    }
+}

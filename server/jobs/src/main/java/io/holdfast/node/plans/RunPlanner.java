@@ -1,0 +1,274 @@
+package io.holdfast.node.plans;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.PlanApi;
+import io.holdfast.node.api.PlanRun;
+import io.holdfast.node.api.PlanRun.Kind;
+import io.holdfast.node.api.PlanRun.Task;
+import io.holdfast.node.state.MachinesInService;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.PlanResource;
+import io.holdfast.standard.PlanStep;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
+import io.holdfast.standard.WalSource;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Turns a plan and a request into the stages and tasks of a run. Pure; used once. */
+public final class RunPlanner {
+    /** A run is one entry of the Raft log. */
+    private static final int MAX_TASKS = 2_000;
+
+    private final StateQueries queries;
+    private final PlanResource plan;
+    private final PlanApi.PlanStart request;
+    private final Site site;
+    private final Map<PlanStep, List<Plans.Target>> targets = new LinkedHashMap<>();
+    private final List<PlanRun.Stage> stages = new ArrayList<>();
+    private final List<Task> tasks = new ArrayList<>();
+
+    private RunPlanner(StateQueries queries, PlanApi.PlanStart request) {
+        this.queries = queries;
+        this.plan = Plans.require(queries, request.plan());
+        this.request = request;
+        this.site =
+                request.test()
+                        ? queries.activeSite().peer()
+                        : request.to() == null ? queries.activeSite() : Site.ofWord(request.to());
+        plan.steps().forEach(step -> targets.put(step, Plans.targets(queries, step)));
+    }
+
+    /** @throws ApiException if the request cannot be carried out */
+    public static PlanRun plan(
+            StateQueries queries, PlanApi.PlanStart request, String by, Moment now) {
+        if (request.to() != null
+                && (request.test()
+                        || choosesBackup(request)
+                        || Site.ofWord(request.to()) == Site.WITNESS)) {
+            throw ApiException.usage(
+                    "A move goes to local or dr, with the newest data",
+                    "Do not combine --to with a test, --at or --last-clean");
+        }
+        return new RunPlanner(queries, request).build(by, now);
+    }
+
+    /** Whether the operator asks for earlier data, which replaces that of a machine in service too. */
+    static boolean choosesBackup(PlanApi.PlanStart request) {
+        return request.atMicros() != null || request.lastClean();
+    }
+
+    /** Whether a machine has the current data of a whole source. */
+    static boolean isInService(ClusterState state, Client client, String source, Site machine) {
+        return MachinesInService.of(state, client.id())
+                .unconfirmedSources(List.of(source), machine, Long.MAX_VALUE)
+                .isEmpty();
+    }
+
+    private PlanRun build(String by, Moment now) {
+        if (request.to() != null) {
+            addMove();
+        } else if (choosesBackup(request) && !request.test()) {
+            addHooksInReverse(Kind.STOP, this::machineOf, this::isInService);
+            addHooksInReverse(Kind.SHUTDOWN, this::machineOf, this::isInService);
+        } else if (!request.test()
+                && site == Site.LOCAL
+                && allTargets().allMatch(this::isInService)) {
+            throw ApiException.refused(
+                    "Plan "
+                            + plan.name()
+                            + " has nothing to recover: local is active, and its machines are in service",
+                    "To try it: holdfast plan test %s. To go back in time, add --at or --last-clean"
+                            .formatted(plan.name()));
+        }
+        targets.forEach(this::addStep);
+        if (!request.test() && !request.dryRun()) {
+            clients()
+                    .forEach(client ->
+                            add(Kind.BACKUP, client, machineOf(client), "", Duration.ZERO));
+            endStage("first backups", null);
+        }
+        if (tasks.size() > MAX_TASKS) {
+            throw ApiException.refused(
+                    "Plan %s needs %d restores, backups and hooks, and a run has at most %d"
+                            .formatted(plan.name(), tasks.size(), MAX_TASKS),
+                    "Divide its clients among several plans, which can run at once");
+        }
+        PlanApi.PlanStart stored =
+                new PlanApi.PlanStart(
+                        request.id(),
+                        plan.name(),
+                        request.test(),
+                        request.to(),
+                        request.dryRun(),
+                        request.atMicros(),
+                        request.lastClean(),
+                        request.trusted() || plan.trusted(),
+                        null);
+        return new PlanRun(
+                stored,
+                by,
+                site.word(),
+                queries.activeSite().word(),
+                PlanRun.State.RUNNING,
+                now,
+                null,
+                stages,
+                tasks);
+    }
+
+    private Stream<Plans.Target> allTargets() {
+        return targets.values().stream().flatMap(List::stream);
+    }
+
+    private List<Client> clients() {
+        return allTargets().map(Plans.Target::client).distinct().toList();
+    }
+
+    /** A client without a stand-in has only its own machine. A test names the missing stand-in, and fails there. */
+    private Site machineOf(Client client) {
+        return request.test() ? site : MachinesInService.addressedMachine(client.view(), site);
+    }
+
+    private boolean isInService(Plans.Target target) {
+        return target.sources().stream()
+                .allMatch(source ->
+                        isInService(
+                                queries.state(),
+                                target.client(),
+                                source,
+                                machineOf(target.client())));
+    }
+
+    private boolean moves(Plans.Target target) {
+        return target.client().view().drAddress().isPresent() && !isInService(target);
+    }
+
+    /** Prepares the idle machines while the others work, then stops those, and backs them up. */
+    private void addMove() {
+        addHooksInReverse(Kind.STOP, _ -> site, this::moves);
+        addHooksInReverse(Kind.SHUTDOWN, _ -> site, this::moves);
+        List<Plans.Target> moving = allTargets().filter(this::moves).toList();
+        for (Plans.Target target : moving) {
+            for (String source : target.sources()) {
+                // Databases and guests need no backup: a restore keeps their former files.
+                if (site == Site.LOCAL
+                        && (!Source.isNamed(source) || SourceRestores.isDisk(source))) {
+                    add(Kind.SAVE, target.client(), site, source, Duration.ZERO);
+                }
+                if (SourceRestores.isWarmable(source)) {
+                    add(Kind.WARM, target.client(), site, source, Duration.ZERO);
+                }
+            }
+        }
+        endStage("warm the machines at " + site.word(), null);
+        addHooksInReverse(Kind.STOP, _ -> site.peer(), this::moves);
+        for (Client client : moving.stream().map(Plans.Target::client).distinct().toList()) {
+            List<String> shipped =
+                    client.view().walSources().stream().map(WalSource::baseOf).toList();
+            if (!shipped.containsAll(client.view().sources())) {
+                add(Kind.LAST_BACKUP, client, site.peer(), "", Duration.ZERO);
+            }
+            shipped.forEach(
+                    source -> add(Kind.LAST_WAL, client, site.peer(), source, Duration.ZERO));
+        }
+        endStage("last backups", null);
+        addHooksInReverse(Kind.SHUTDOWN, _ -> site.peer(), this::moves);
+        if (queries.activeSite() != site) {
+            tasks.add(
+                    new Task(
+                            stages.size(),
+                            Kind.SWITCHOVER,
+                            null,
+                            "",
+                            site.word(),
+                            "to " + site.word(),
+                            0,
+                            0,
+                            PlanRun.Progress.NONE));
+            endStage("switchover", null);
+        }
+    }
+
+    private void addHooksInReverse(
+            Kind kind, Function<Client, Site> machine, Predicate<Plans.Target> filter) {
+        for (PlanStep step : plan.steps().reversed()) {
+            String where = "";
+            for (Plans.Target target :
+                    Objects.requireNonNull(targets.get(step)).stream().filter(filter).toList()) {
+                Site at = machine.apply(target.client());
+                where = at.word();
+                Stream.concat(
+                                (kind == Kind.STOP ? step.stop() : step.shutdown()).stream(),
+                                target.sources().stream()
+                                        .filter(source ->
+                                                kind == Kind.STOP
+                                                        && SourceRestores.isGuest(source)))
+                        .forEach(
+                                subject -> add(kind, target.client(), at, subject, step.timeout()));
+            }
+            endStage(
+                    "%s %s at %s"
+                            .formatted(
+                                    kind == Kind.STOP ? "stop" : "shut down", step.name(), where),
+                    null);
+        }
+    }
+
+    private void addStep(PlanStep step, List<Plans.Target> members) {
+        for (Plans.Target target : members) {
+            Client client = target.client();
+            Site machine = machineOf(client);
+            target.sources()
+                    .forEach(source -> add(Kind.RESTORE, client, machine, source, Duration.ZERO));
+            Stream.concat(
+                            target.sources().stream()
+                                    .filter(source ->
+                                            SourceRestores.isGuest(source) && !request.test()),
+                            step.start().stream())
+                    .forEach(subject -> add(Kind.START, client, machine, subject, step.timeout()));
+            step.check()
+                    .ifPresent(check -> add(Kind.CHECK, client, machine, check, step.timeout()));
+        }
+        endStage(
+                step.name(),
+                members.stream()
+                        .filter(_ -> request.to() == null && !request.dryRun())
+                        .flatMap(target -> queries.policy(target.client()).rto().stream())
+                        .map(Duration::toSeconds)
+                        .min(Long::compare)
+                        .orElse(null));
+    }
+
+    private void add(Kind kind, Client client, Site machine, String subject, Duration timeout) {
+        tasks.add(
+                new Task(
+                        stages.size(),
+                        kind,
+                        client.id(),
+                        client.name(),
+                        machine.word(),
+                        subject,
+                        timeout.toSeconds(),
+                        0,
+                        PlanRun.Progress.NONE));
+    }
+
+    /** A stage without tasks is left out. */
+    private void endStage(String name, @Nullable Long rtoSeconds) {
+        if (!tasks.isEmpty() && tasks.getLast().stage() == stages.size()) {
+            stages.add(new PlanRun.Stage(name, rtoSeconds));
+        }
+    }
+}

@@ -1,0 +1,183 @@
+package io.holdfast.node.plans;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.PlanApi;
+import io.holdfast.node.api.PlanRun;
+import io.holdfast.node.api.PlanRun.Kind;
+import io.holdfast.node.api.PlanRun.State;
+import io.holdfast.node.api.PlanRun.Task;
+import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.standard.Site;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/** Decides which tasks of a run may begin, when it stops or ends, and what retry, skip and cancel do. Pure. */
+public final class RunRules {
+    private RunRules() {}
+
+    /** A test and a dry run go on after a failure, to find all faults at once. */
+    private static boolean letsPass(PlanRun run, Task task) {
+        return task.state().letsPass()
+                || (task.state() == TaskState.FAILED && !run.changesClients());
+    }
+
+    /** Returns the indexes of the waiting tasks that may begin. */
+    static List<Integer> ready(PlanRun run) {
+        List<Task> tasks = run.tasks();
+        List<Task> open = tasks.stream().filter(task -> !letsPass(run, task)).toList();
+        if (run.state() != State.RUNNING || open.isEmpty()) {
+            return List.of();
+        }
+        int stage = open.getFirst().stage();
+        Map<String, Kind> firstOpenKind = new HashMap<>();
+        open.stream()
+                .filter(task -> task.stage() == stage)
+                .forEach(task ->
+                        firstOpenKind.merge(
+                                task.clientName(),
+                                task.kind(),
+                                BinaryOperator.minBy(Comparator.naturalOrder())));
+        return IntStream.range(0, tasks.size())
+                .filter(i -> {
+                    Task task = tasks.get(i);
+                    return task.stage() == stage
+                            && task.state() == TaskState.WAITING
+                            && task.kind() == firstOpenKind.get(task.clientName());
+                })
+                .boxed()
+                .toList();
+    }
+
+    static boolean isActive(Task task) {
+        return task.state() == TaskState.RUNNING || task.state() == TaskState.COPYING;
+    }
+
+    /** Stops or ends a run that has nothing more to do. */
+    static PlanRun settle(PlanRun run, Moment now) {
+        if (run.state() != State.RUNNING || has(run, TaskState.RUNNING) || !ready(run).isEmpty()) {
+            return run;
+        }
+        if (has(run, TaskState.FAILED)) {
+            return run.changesClients()
+                    ? run.with(State.STOPPED, null, run.tasks())
+                    : run.with(State.FAILED, now, run.tasks());
+        }
+        if (has(run, TaskState.COPYING)) {
+            return run;
+        }
+        boolean hasWarnings =
+                has(run, TaskState.WARNING)
+                        || has(run, TaskState.SKIPPED)
+                        || (run.request().test()
+                                && IntStream.range(0, run.stages().size())
+                                        .anyMatch(run::missesRto));
+        return run.with(
+                hasWarnings ? State.COMPLETE_WITH_WARNINGS : State.COMPLETE, now, run.tasks());
+    }
+
+    private static boolean has(PlanRun run, TaskState state) {
+        return run.tasks().stream().anyMatch(task -> task.state() == state);
+    }
+
+    /** Whether the active site is one that the run did not expect, as after a failover. */
+    static boolean isOvertaken(PlanRun run, Site active) {
+        Optional<Task> switchover =
+                run.tasks().stream().filter(task -> task.kind() == Kind.SWITCHOVER).findFirst();
+        if (switchover.isEmpty()
+                || !run.changesClients()
+                || switchover.get().state() == TaskState.WAITING) {
+            return !active.word().equals(run.from());
+        }
+        return switchover.get().state().letsPass() && !active.word().equals(run.site());
+    }
+
+    /** @throws ApiException if the run is in no state for it */
+    public static PlanRun control(PlanRun run, PlanApi.PlanAction action, String by, Moment now) {
+        if (run.state().hasEnded()
+                || (action != PlanApi.PlanAction.CANCEL && run.state() != State.STOPPED)) {
+            throw ApiException.refused(
+                    "The %s of plan %s %s"
+                            .formatted(
+                                    run.noun(),
+                                    run.request().plan(),
+                                    run.state().hasEnded() ? "has ended" : "has not stopped"),
+                    "See: holdfast plan runs " + run.id());
+        }
+        List<Task> failed =
+                run.tasks().stream().filter(task -> task.state() == TaskState.FAILED).toList();
+        return switch (action) {
+            case CANCEL -> cancel(run, "Cancelled by " + by, now);
+            case RETRY ->
+                    run.with(
+                            State.RUNNING,
+                            null,
+                            run.tasks().stream()
+                                    .map(task -> failed.contains(task) ? task.retried() : task)
+                                    .toList());
+            case SKIP -> skip(run, failed, by, now);
+        };
+    }
+
+    /** A machine whose restore is skipped has outdated data, so nothing of that step is started on it. */
+    private static PlanRun skip(PlanRun run, List<Task> failed, String by, Moment now) {
+        if (failed.stream().anyMatch(task -> task.kind() == Kind.SWITCHOVER)) {
+            throw ApiException.refused(
+                    "The switchover cannot be skipped",
+                    "Remove its cause and retry. Or cancel, and start the clients again with: holdfast plan run "
+                            + run.request().plan());
+        }
+        Predicate<Task> followsFailedRestore =
+                task ->
+                        task.state() == TaskState.WAITING
+                                && failed.stream()
+                                        .anyMatch(one ->
+                                                one.kind() == Kind.RESTORE
+                                                        && one.stage() == task.stage()
+                                                        && one.clientName()
+                                                                .equals(task.clientName()));
+        return run.with(
+                State.RUNNING,
+                null,
+                withSkipped(
+                        run, followsFailedRestore.or(failed::contains), "Skipped by " + by, now));
+    }
+
+    public static PlanRun cancel(PlanRun run, String message, Moment now) {
+        return run.with(
+                State.CANCELLED,
+                now,
+                withSkipped(
+                        run,
+                        task ->
+                                task.state() == TaskState.WAITING
+                                        || task.state() == TaskState.RUNNING,
+                        message,
+                        now));
+    }
+
+    private static List<Task> withSkipped(
+            PlanRun run, Predicate<Task> filter, String message, Moment now) {
+        return run.tasks().stream()
+                .map(task -> {
+                    PlanRun.Progress old = task.progress();
+                    String text =
+                            message
+                                    + (task.state() == TaskState.FAILED
+                                            ? ", after: " + old.message()
+                                            : "");
+                    return filter.test(task)
+                            ? task.with(
+                                    new PlanRun.Progress(
+                                            TaskState.SKIPPED, old.started(), now, old.job(), text))
+                            : task;
+                })
+                .toList();
+    }
+}

@@ -1,0 +1,147 @@
+package io.holdfast.node.plans;
+
+import io.holdfast.node.jobs.JobMachine;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.state.MachinesInService;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
+import io.holdfast.standard.SourceKind;
+import io.holdfast.standard.WalSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Builds the restores of a source to its own place, on either machine of its client. Pure. */
+final class SourceRestores {
+    /** The param of a restore's input that names the client's source. */
+    private static final String SOURCE_PARAM = "of";
+
+    private SourceRestores() {}
+
+    /** Why a source is restored. */
+    enum Purpose {
+        /** Updates a warm copy, unless others have written to it. */
+        WARM,
+        /** Updates a warm copy, whatever is there. */
+        WARM_OVERWRITE,
+        /** Makes the machine ready for service. */
+        RECOVER,
+        /** The dry run of {@link #RECOVER}. */
+        PREVIEW,
+        /** Starts the data in isolation, for a source that {@link #isTestable}. */
+        TEST
+    }
+
+    /** The sources that a plan or a warm stand-in restores one by one: none lies in another. */
+    static List<String> sourcesOf(ClientResource client) {
+        return client.parts().isEmpty() ? List.of(client.sourcePath()) : client.parts();
+    }
+
+    private static Optional<SourceKind> kindOf(String source) {
+        return Source.isNamed(source)
+                ? SourceKind.of(Source.parse(source).method())
+                : Optional.empty();
+    }
+
+    static boolean isGuest(String source) {
+        return kindOf(source).equals(Optional.of(SourceKind.LIBVIRT));
+    }
+
+    static boolean isDisk(String source) {
+        return kindOf(source).equals(Optional.of(SourceKind.DISK));
+    }
+
+    static boolean isWarmable(String source) {
+        return !Source.isNamed(source)
+                || WalSource.isBase(source)
+                || isGuest(source)
+                || isDisk(source);
+    }
+
+    static boolean isTestable(String source) {
+        return kindOf(source).filter(SourceKind::hasLoadCheck).isPresent();
+    }
+
+    /**
+     * @param machine the site of the machine that receives it
+     * @param trusted whether the operator vouches for dumps; turning on a warm stand-in counts as that
+     */
+    static StateCommand.JobOpened open(
+            StateQueries queries,
+            Client client,
+            Site machine,
+            RecoveryPoint point,
+            Purpose purpose,
+            boolean trusted,
+            UUID id) {
+        CatalogRecord backup = point.backup();
+        String source = point.source();
+        boolean isWarm = purpose == Purpose.WARM || purpose == Purpose.WARM_OVERWRITE;
+        boolean isFiles = !Source.isNamed(source) || Source.parse(source).isTree();
+        List<Identifier.Param> params = new ArrayList<>();
+        if (isFiles || isWarm || trusted) {
+            // First, since any other leading word would be read as the name of a method.
+            params.add(Identifier.positional(isFiles ? RestoreFlags.IN_PLACE : "trusted"));
+        }
+        if (isWarm || purpose == Purpose.TEST) {
+            params.add(Identifier.positional(isWarm ? RestoreFlags.WARM : RestoreFlags.TEST));
+        } else if (isFiles || isGuest(source)) {
+            params.add(Identifier.positional(isFiles ? RestoreFlags.DELETE : RestoreFlags.START));
+        }
+
+        point.until()
+                .ifPresent(moment -> params.add(Identifier.keyValue("until", moment.toString())));
+        Overwrite overwrite =
+                switch (purpose) {
+                    case WARM, TEST -> Overwrite.REFUSE;
+                    case WARM_OVERWRITE -> Overwrite.ALWAYS;
+                    case RECOVER, PREVIEW -> isFiles ? Overwrite.CHANGED : Overwrite.ALWAYS;
+                };
+        String from =
+                WalSource.isOf(backup)
+                        ? ""
+                        : Source.path(source)
+                                .substring(backup.root().length())
+                                .replaceFirst("^/", "");
+        Job job =
+                JobPlanner.withOutputParams(
+                        JobPlanner.restore(
+                                backup,
+                                client,
+                                source,
+                                from,
+                                List.of(),
+                                overwrite,
+                                purpose == Purpose.PREVIEW,
+                                false,
+                                null,
+                                id),
+                        params);
+        job = JobPlanner.withInputParam(job, Identifier.keyValue(SOURCE_PARAM, source));
+        if (machine != MachinesInService.addressedMachine(client.view(), queries.activeSite())) {
+            job = JobMachine.restoreOnOtherMachine(job);
+        }
+        String level =
+                isWarm ? RestoreFlags.WARM : purpose == Purpose.TEST ? RestoreFlags.TEST : "";
+        return new StateCommand.JobOpened(job, "restore", client.id(), level);
+    }
+
+    /** Whether a job updates a warm copy of this source. */
+    static boolean isWarmUpdateOf(JobRecord job, String source) {
+        if (!job.isRestore() || !job.level().equals(RestoreFlags.WARM)) {
+            return false;
+        }
+        return JobPlanner.input(job).param(SOURCE_PARAM).equals(Optional.of(source));
+    }
+}

@@ -1,0 +1,627 @@
+package io.holdfast.node.plans;
+
+import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.ActionOrder;
+import io.holdfast.agent.proto.v1.ActionReply;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupQuery;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.PlanRun;
+import io.holdfast.node.api.PlanRun.Kind;
+import io.holdfast.node.api.PlanRun.Task;
+import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.jobs.InPlaceRestores;
+import io.holdfast.node.jobs.JobMachine;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.LateBackup;
+import io.holdfast.node.plans.SourceRestores.Purpose;
+import io.holdfast.node.state.BackupFactsReader;
+import io.holdfast.node.state.MachinesInService;
+import io.holdfast.node.state.MergedCatalogReader;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Deed;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Micros;
+import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.standard.WalSource;
+import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.WireCodec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out one attempt of a task on its own thread. Its job and its order to the agent have an id that follows from the
+ * run, so it can be repeated at any point. It ends without a result when the thread that started it is gone.
+ */
+final class TaskWorker {
+    private static final Logger LOG = LoggerFactory.getLogger(TaskWorker.class);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(500);
+
+    /** How long an agent, a catalog or the shipping of WAL may be unavailable. */
+    private static final Duration MAX_OUTAGE = Duration.ofSeconds(90);
+
+    private static final int MAX_MESSAGE_CHARS = 400;
+    private static final int MAX_SCREEN_BYTES = 48 << 10;
+
+    private final PlanContext context;
+    private final PlanRun run;
+    private final int index;
+    private final Task task;
+    private final Site machine;
+    private final UUID id;
+    private final Thread owner = Thread.currentThread();
+    private volatile PlanRun.Progress progress;
+    private volatile boolean cancelled;
+
+    private record Result(TaskState state, String message) {
+        static Result done(String message) {
+            return new Result(TaskState.DONE, message);
+        }
+
+        static Result failed(String message) {
+            return new Result(TaskState.FAILED, message);
+        }
+    }
+
+    private TaskWorker(PlanContext context, PlanRun run, int index) {
+        this.context = context;
+        this.run = run;
+        this.index = index;
+        this.task = run.tasks().get(index);
+        this.machine = Site.ofWord(task.machine());
+        this.progress = task.progress();
+        UUID hash = StateQueries.idOf(run.id() + "/" + index + "/" + task.attempt());
+        this.id =
+                Uuid7.of(
+                        run.started().micros() / 1000,
+                        hash.getMostSignificantBits(),
+                        hash.getLeastSignificantBits());
+    }
+
+    static TaskWorker start(PlanContext context, PlanRun run, int index) {
+        TaskWorker worker = new TaskWorker(context, run, index);
+        Thread.ofVirtual().name("plan-task-" + worker.id).start(worker::work);
+        return worker;
+    }
+
+    int attempt() {
+        return task.attempt();
+    }
+
+    PlanRun.Progress progress() {
+        return progress;
+    }
+
+    /** Ends the worker and its job. A hook that has begun runs on, and so does the copying for a guest that runs. */
+    void cancel() {
+        cancelled = true;
+    }
+
+    private void work() {
+        try {
+            Result result = performWithRetries();
+            report(result.state(), result.message());
+        } catch (InterruptedException e) {
+            if (cancelled && progress.state() == TaskState.RUNNING) {
+                job().filter(job -> job.state() == JobState.OPEN).ifPresent(this::cancelJob);
+            }
+        } catch (RuntimeException e) {
+            LOG.error("Task {} of run {} has failed", index, run.id(), e);
+            report(TaskState.FAILED, "This is a bug in holdfast; the node's log says more: " + e);
+        }
+    }
+
+    private void cancelJob(JobRecord job) {
+        try {
+            context.jobRunner().cancel(job);
+        } catch (RemoteException e) {
+            LOG.info(
+                    "Job {} was cancelled, but its agent does not answer: {}",
+                    job.id(),
+                    e.getMessage());
+        }
+    }
+
+    /** A guest's restore counts as ended from when the guest runs. */
+    private void report(TaskState state, String message) {
+        Moment ended =
+                progress.ended() != null || state == TaskState.RUNNING
+                        ? progress.ended()
+                        : context.now();
+        progress =
+                new PlanRun.Progress(
+                        state,
+                        progress.started(),
+                        ended,
+                        job().map(JobRecord::id).orElse(null),
+                        LogSanitizer.of(message, MAX_MESSAGE_CHARS));
+    }
+
+    private Result performWithRetries() throws InterruptedException {
+        long firstFailure = 0;
+        while (true) {
+            try {
+                return perform();
+            } catch (ApiException e) {
+                firstFailure = firstFailure == 0 ? context.nowMicros() : firstFailure;
+                boolean mayPass =
+                        e.kind() == ApiException.Kind.UNAVAILABLE
+                                || e.kind() == ApiException.Kind.UNKNOWN;
+                if (!mayPass || context.nowMicros() - firstFailure > Micros.of(MAX_OUTAGE)) {
+                    return Result.failed(e.getMessage() + ". " + e.next());
+                }
+                report(progress.state(), "Waiting: " + e.getMessage());
+                sleep(RETRY_DELAY);
+            }
+        }
+    }
+
+    private void sleep(Duration time) throws InterruptedException {
+        Thread.sleep(time);
+        if (cancelled || !owner.isAlive()) {
+            throw new InterruptedException();
+        }
+    }
+
+    private StateQueries queries() {
+        return context.stateStore().queries();
+    }
+
+    private Optional<JobRecord> job() {
+        return context.stateStore().state().job(id);
+    }
+
+    private Result perform() throws InterruptedException {
+        if (task.kind() == Kind.SWITCHOVER) {
+            return run.changesClients()
+                    ? switchOver()
+                    : Result.done("Would move the backup service");
+        }
+        StateQueries queries = queries();
+        Client client = queries.client(String.valueOf(task.client()));
+        if (machine == Site.DR && client.view().drAddress().isEmpty()) {
+            return Result.failed(
+                    "It has no stand-in. Give it one: holdfast client enrol %s --dr-address HOST"
+                            .formatted(client.name()));
+        }
+        Optional<String> suspended = queries.suspensionReason(client, queries.activeSite());
+        if (suspended.isPresent() && run.changesClients()) {
+            return Result.failed(suspended.get());
+        }
+        return switch (task.kind()) {
+            case STOP, SHUTDOWN, START, CHECK -> act(client);
+            case RESTORE -> restore(client);
+            case WARM ->
+                    run.changesClients()
+                            ? warm(client)
+                            : Result.done("Would overwrite it with the newest backup");
+            case SAVE, LAST_BACKUP, LAST_WAL, BACKUP ->
+                    run.changesClients() ? backUp(client) : Result.done("Would back it up");
+            case SWITCHOVER -> throw new IllegalStateException("The switchover has no client");
+        };
+    }
+
+    private boolean isOtherMachine(Client client) {
+        return machine != MachinesInService.addressedMachine(client.view(), queries().activeSite());
+    }
+
+    // Hooks, checks and guests
+
+    private Result act(Client client) {
+        boolean isGuest = task.kind() != Kind.CHECK && Source.isNamed(task.subject());
+        ActionOrder order =
+                ActionOrder.newBuilder()
+                        .setContext(context.rpcClients().context())
+                        .setId(WireCodec.bytes(id))
+                        .setKind(
+                                task.kind() == Kind.CHECK
+                                        ? ActionOrder.Kind.CHECK
+                                        : !isGuest
+                                                ? ActionOrder.Kind.RUN_HOOK
+                                                : task.kind() == Kind.START
+                                                        ? ActionOrder.Kind.START_GUEST
+                                                        : ActionOrder.Kind.STOP_GUEST)
+                        .setSubject(isGuest ? Source.parse(task.subject()).what() : task.subject())
+                        .setTimeoutSeconds((int) task.timeoutSeconds())
+                        .setDryRun(!run.changesClients())
+                        .setPlan(run.request().plan())
+                        .setAction(task.kind().words())
+                        .build();
+        Endpoint agent =
+                (isOtherMachine(client) ? queries().resolvingAt(machine) : queries())
+                        .agentOf(client);
+        try {
+            ActionReply reply =
+                    context.rpcClients()
+                            .agent(
+                                    agent,
+                                    client.id(),
+                                    MAX_OUTAGE.plusSeconds(task.timeoutSeconds()))
+                            .act(order);
+            return new Result(
+                    reply.getSucceeded() ? TaskState.DONE : TaskState.FAILED, reply.getMessage());
+        } catch (StatusRuntimeException e) {
+            return switch (e.getStatus().getCode()) {
+                case UNIMPLEMENTED ->
+                        Result.failed(
+                                "The agent at " + agent + " is older than release 0.4. Upgrade it");
+                case UNAVAILABLE ->
+                        throw ApiException.unavailable(
+                                "The agent at " + agent + " does not answer",
+                                "Start it, and retry");
+                default ->
+                        Result.failed(
+                                "The agent at "
+                                        + agent
+                                        + " has refused: "
+                                        + e.getStatus().getDescription());
+            };
+        }
+    }
+
+    // Restores
+
+    private boolean needsNoRestore(Client client) {
+        ClusterState state = context.stateStore().state();
+        return MachinesInService.of(state, client.id()).isReplicated(task.subject())
+                || RunPlanner.isInService(state, client, task.subject(), machine);
+    }
+
+    private Result warm(Client client) throws InterruptedException {
+        if (job().isEmpty()) {
+            Optional<RecoveryPoint> point = choose(client);
+            if (needsNoRestore(client) || point.isEmpty()) {
+                return Result.done("There is nothing to apply in advance");
+            }
+            open(client, point.get(), Purpose.WARM_OVERWRITE);
+        }
+        return resultOf(awaitJob(), "");
+    }
+
+    private Result restore(Client client) throws InterruptedException {
+        String source = task.subject();
+        boolean isPreview =
+                run.request().dryRun()
+                        || (run.request().test() && !SourceRestores.isTestable(source));
+        if (job().isEmpty()) {
+            if (needsNoRestore(client) && !RunPlanner.choosesBackup(run.request())) {
+                confirm(client);
+                return Result.done("Not restored: this machine has the current data");
+            }
+            if (run.changesClients()) {
+                finishWalJobs(client);
+            }
+            RecoveryPoint point =
+                    choose(client)
+                            .orElseThrow(() ->
+                                    ApiException.notFound(
+                                            "There is no suitable backup of " + source,
+                                            "See: holdfast backups --client " + client.name()));
+            open(
+                    client,
+                    point,
+                    isPreview
+                            ? Purpose.PREVIEW
+                            : run.request().test() ? Purpose.TEST : Purpose.RECOVER);
+        }
+        JobRecord job = awaitJob();
+        if (job.state().isComplete()) {
+            confirm(client);
+        }
+        Outcome outcome = context.progressTracker().viewFromMemory(id).outcome();
+        if (outcome != null
+                && !outcome.getScreen().isEmpty()
+                && outcome.getScreen().size() <= MAX_SCREEN_BYTES) {
+            context.stateStore()
+                    .submit(RunStore.putScreen(run, index, outcome.getScreen().toByteArray()));
+        }
+        return withCaveats(client, job, isPreview);
+    }
+
+    private Result withCaveats(Client client, JobRecord job, boolean isPreview) {
+        UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
+        Optional<CatalogRecord> backup =
+                backups(client).stream().filter(row -> row.piece().equals(piece)).findFirst();
+        String caveat = "";
+        if (backup.filter(row -> !BackupFactsReader.of(context.stateStore().state(), row).isClean())
+                .isPresent()) {
+            caveat =
+                    "The backup is suspect or bad; for an earlier one, run the plan with --last-clean. ";
+        } else if (isPreview
+                && run.request().test()
+                && !(client.view().warm() && SourceRestores.isWarmable(task.subject()))) {
+            caveat = "It is not warm, so it was only compared, and a run takes longer. ";
+        }
+        String time =
+                JobPlanner.output(job)
+                        .param("until")
+                        .or(() ->
+                                backup.map(row ->
+                                        Instant.ofEpochSecond(
+                                                        RecoveryPoint.microsOf(row) / 1_000_000)
+                                                .toString()))
+                        .map(moment -> "As of " + moment + ". ")
+                        .orElse("");
+        Result result = resultOf(job, caveat + time);
+        return result.state() == TaskState.DONE && !caveat.isEmpty()
+                ? new Result(TaskState.WARNING, result.message())
+                : result;
+    }
+
+    /** Lets the newest WAL become a backup. */
+    private void finishWalJobs(Client client) {
+        String source = task.subject();
+        List<JobRecord> open =
+                context.stateStore().state().jobsOf(client.id()).stream()
+                        .filter(job -> job.state() == JobState.OPEN)
+                        .filter(job -> shipsWalOf(job, source))
+                        .toList();
+        open.forEach(this::cancelJob);
+        if (!open.isEmpty()
+                || (WalSource.isBase(source) && context.isWalUnlisted().test(client.id()))) {
+            throw ApiException.unavailable(
+                    "The newest WAL is not listed yet",
+                    "See whether the storage answers: holdfast status");
+        }
+    }
+
+    private static boolean shipsWalOf(JobRecord job, String source) {
+        return job.isLogShipping()
+                && WalSource.isBase(source)
+                && Source.place(JobPlanner.input(job)).equals(WalSource.of(source));
+    }
+
+    private List<CatalogRecord> backups(Client client) {
+        StateQueries queries = queries();
+        return new MergedCatalogReader(context.rpcClients(), queries, queries.activeSite())
+                .history(client.id())
+                .map(CatalogRow::record)
+                .toList();
+    }
+
+    /** The passive site's machine reads from that site's store, which is sure to have only protected backups. */
+    private Optional<RecoveryPoint> choose(Client client) {
+        ClusterState state = context.stateStore().state();
+        boolean needsProtected = isOtherMachine(client);
+        Set<UUID> unprotected =
+                state.jobsOf(client.id()).stream()
+                        .filter(job -> needsProtected && job.isUnprotectedPiece())
+                        .map(job -> job.row().orElseThrow().piece())
+                        .collect(Collectors.toSet());
+        BackupQuery query = BackupQuery.at(context.nowMicros());
+        return RecoveryPoint.choose(
+                state,
+                backups(client).stream().filter(row -> !unprotected.contains(row.piece())).toList(),
+                task.subject(),
+                run.request().lastClean() || run.request().test() || task.kind() == Kind.WARM
+                        ? query.clean()
+                        : query,
+                Optional.ofNullable(run.request().atMicros())
+                        .map(micros ->
+                                Instant.ofEpochSecond(
+                                        micros / 1_000_000, micros % 1_000_000 * 1000)));
+    }
+
+    private void open(Client client, RecoveryPoint point, Purpose purpose) {
+        context.open(
+                SourceRestores.open(
+                        queries(), client, machine, point, purpose, run.request().trusted(), id));
+        if (run.changesClients()) {
+            context.audit()
+                    .note(
+                            new Deed(
+                                    run.by(),
+                                    "start restore",
+                                    client.name(),
+                                    Deed.Result.DONE,
+                                    "%s from backup %s as job %s, in run %s of plan %s"
+                                            .formatted(
+                                                    point.source(),
+                                                    point.backup().piece(),
+                                                    id,
+                                                    run.id(),
+                                                    run.request().plan())));
+        }
+    }
+
+    private void confirm(Client client) {
+        if (!run.changesClients()) {
+            return;
+        }
+        // One client's tasks write the same resource.
+        synchronized (context) {
+            ClusterState state = context.stateStore().state();
+            if (!RunPlanner.isInService(state, client, task.subject(), machine)) {
+                long now = context.nowMicros();
+                long restored =
+                        job().map(job -> InPlaceRestores.restorePointMicros(state, job)).orElse(0L);
+                long known =
+                        LateBackup.newestAvailableMicros(
+                                state,
+                                client.id(),
+                                machine.peer(),
+                                task.subject(),
+                                job().map(JobRecord::openedMicros).orElse(now));
+                try {
+                    context.stateStore()
+                            .submit(
+                                    MachinesInService.of(state, client.id())
+                                            .withMachineInService(
+                                                    List.of(task.subject()),
+                                                    machine,
+                                                    now,
+                                                    _ -> Math.max(restored, known))
+                                            .toCommand());
+                } catch (ApiException e) {
+                    throw ApiException.unavailable(
+                            "The machine is not confirmed yet: " + e.getMessage(), "Retry");
+                }
+            }
+        }
+    }
+
+    private JobRecord awaitJob() throws InterruptedException {
+        report(progress.state(), "");
+        while (true) {
+            JobRecord job =
+                    job().orElseThrow(() ->
+                            ApiException.unavailable("Job " + id + " is not known yet", "Retry"));
+            if (job.state() != JobState.OPEN) {
+                return job;
+            }
+            if (progress.state() == TaskState.RUNNING
+                    && task.kind() == Kind.RESTORE
+                    && run.changesClients()
+                    && context.progressTracker()
+                            .viewFromMemory(id)
+                            .progress()
+                            .getPhase()
+                            .equals(RestoreFlags.GUEST_RUNNING_PHASE)) {
+                report(TaskState.COPYING, "The guest runs, and its disks are being copied");
+            }
+            sleep(POLL_INTERVAL);
+        }
+    }
+
+    private static Result resultOf(JobRecord job, String prefix) {
+        return switch (job.state()) {
+            case COMPLETE -> Result.done((prefix + job.message()).strip());
+            case COMPLETE_WITH_WARNINGS ->
+                    new Result(TaskState.WARNING, (prefix + job.message()).strip());
+            default -> Result.failed(job.message());
+        };
+    }
+
+    // Backups
+
+    private Result backUp(Client client) throws InterruptedException {
+        if (job().isEmpty()) {
+            if (task.kind() == Kind.LAST_WAL && storeWal(client)) {
+                return Result.done("All of its WAL is stored");
+            }
+            try {
+                openBackup(client);
+            } catch (ApiException e) {
+                if (task.kind() != Kind.BACKUP) {
+                    throw e;
+                }
+                return new Result(TaskState.WARNING, "No backup was started: " + e.getMessage());
+            }
+        }
+        if (task.kind() == Kind.BACKUP) {
+            return Result.done("Started; the run does not wait for it");
+        }
+        JobRecord job = awaitJob();
+        if (task.kind() == Kind.SAVE) {
+            return job.state().isComplete()
+                    ? Result.done(
+                            "Its outdated data is kept as backup " + JobPlanner.pieceIdFor(id))
+                    : Result.failed(
+                            "Its outdated data is not backed up; if there is none, skip this. "
+                                    + job.message());
+        }
+        // A restore would pass over such a backup, and take an earlier one.
+        return job.row()
+                        .filter(row ->
+                                !JobRecord.hasAllSources(row)
+                                        || row.optional().containsKey(JobRecord.LEFT_OUT_KEY))
+                        .isPresent()
+                ? Result.failed("The last backup is incomplete: " + job.message())
+                : job.state().isComplete() ? Result.done("") : Result.failed(job.message());
+    }
+
+    private void openBackup(Client client) {
+        StateQueries queries = queries();
+        UUID piece = JobPlanner.pieceIdFor(id);
+        List<String> parts = new ArrayList<>(client.view().parts());
+        if (task.kind() == Kind.LAST_BACKUP) {
+            parts.removeAll(client.view().walSources().stream().map(WalSource::baseOf).toList());
+        }
+        Job job =
+                task.subject().isEmpty()
+                        ? JobPlanner.backup(
+                                queries, client, client.view().sourcePath(), parts, id, piece)
+                        : JobPlanner.backup(queries, client, task.subject(), id, piece);
+        context.openBackup()
+                .accept(
+                        client,
+                        isOtherMachine(client)
+                                ? JobMachine.onOtherMachine(job, context.nowMicros())
+                                : job);
+    }
+
+    /** Waits until the running job has stored the WAL up to now, and ends it. Returns false if only a base backup can do that. */
+    private boolean storeWal(Client client) throws InterruptedException {
+        long since = context.nowMicros();
+        Optional<UUID> shipper = Optional.empty();
+        while (context.nowMicros() - since < Micros.of(MAX_OUTAGE)) {
+            List<JobRecord> jobs =
+                    context.stateStore().state().jobsOf(client.id()).stream()
+                            .filter(job ->
+                                    shipsWalOf(job, task.subject())
+                                            && JobMachine.siteOf(job, client.view()) == machine)
+                            .toList();
+            if (jobs.isEmpty()) {
+                return false;
+            }
+            JobRecord job = jobs.getFirst();
+            if (job.row()
+                    .filter(row -> Micros.of(WalSource.coveredUntil(row.optional())) > since)
+                    .isPresent()) {
+                return true;
+            }
+            if (job.state() == JobState.OPEN
+                    && !shipper.equals(Optional.of(job.id()))
+                    && context.progressTracker()
+                                    .viewFromMemory(job.id())
+                                    .progress()
+                                    .getCoveredSecond()
+                            > since / 1_000_000) {
+                cancelJob(job); // it stores the rest, and completes
+                shipper = Optional.of(job.id());
+            }
+            sleep(POLL_INTERVAL);
+        }
+        return false;
+    }
+
+    // Switchover
+
+    /** The leader of the other site repeats this task, and finds it done. */
+    private Result switchOver() {
+        if (queries().activeSite() != machine) {
+            context.switchover()
+                    .accept(
+                            new Requests.Switchover(
+                                    machine.word(),
+                                    run.by(),
+                                    "plan " + run.request().plan(),
+                                    context.newId(),
+                                    0,
+                                    null));
+        }
+        return Result.done("Site " + machine.word() + " is active");
+    }
+}

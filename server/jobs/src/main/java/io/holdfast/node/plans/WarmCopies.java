@@ -1,0 +1,202 @@
+package io.holdfast.node.plans;
+
+import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.BackupLabel;
+import io.holdfast.node.api.BackupQuery;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.WarmCopyView;
+import io.holdfast.node.api.WarmCopyView.State;
+import io.holdfast.node.jobs.JobMachine;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.state.BackupFactsReader;
+import io.holdfast.node.state.MachinesInService;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.EndReason;
+import io.holdfast.standard.Micros;
+import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.Site;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Derives from the jobs in the cluster state what each warm stand-in holds, and what it needs next. Pure. */
+public final class WarmCopies {
+    private static final Duration FIRST_RETRY_DELAY = Duration.ofSeconds(10);
+    private static final int MAX_RETRY_DOUBLINGS = 9;
+
+    private final StateQueries queries;
+    private final Client client;
+    private final long nowMicros;
+    private final List<JobRecord> jobs;
+    private final MachinesInService machines;
+
+    WarmCopies(StateQueries queries, Client client, long nowMicros) {
+        this.queries = queries;
+        this.client = client;
+        this.nowMicros = nowMicros;
+        this.jobs = queries.state().jobsOf(client.id());
+        this.machines = MachinesInService.of(queries.state(), client.id());
+    }
+
+    static Stream<WarmCopies> all(StateQueries queries, long nowMicros) {
+        return queries.clients().stream()
+                .filter(client -> client.view().warm() && !client.view().retired())
+                .map(client -> new WarmCopies(queries, client, nowMicros));
+    }
+
+    /** The copies of all clients that the queries list. */
+    public static List<WarmCopyView> views(StateQueries queries, long nowMicros) {
+        return all(queries, nowMicros)
+                .flatMap(copies -> copies.sources().stream().map(copies::view))
+                .toList();
+    }
+
+    Client client() {
+        return client;
+    }
+
+    /** Data that an application replicates itself is never overwritten. */
+    List<String> sources() {
+        return SourceRestores.sourcesOf(client.view()).stream()
+                .filter(source ->
+                        SourceRestores.isWarmable(source) && !machines.isReplicated(source))
+                .toList();
+    }
+
+    /** Whether the stand-in is in service for any part of a source. */
+    boolean isInService(String source) {
+        return !machines.unconfirmedSources(List.of(source), Site.LOCAL, Long.MAX_VALUE).isEmpty();
+    }
+
+    /** The newest backup that may be applied: clean, protected, confirmed, and with the whole source. */
+    Optional<RecoveryPoint> wanted(String source) {
+        return choose(source, JobRecord::isProtected, BackupQuery.at(nowMicros).clean())
+                .filter(point -> !point.isIncomplete());
+    }
+
+    private Optional<RecoveryPoint> choose(
+            String source, Predicate<JobRecord> filter, BackupQuery query) {
+        List<CatalogRecord> rows =
+                jobs.stream()
+                        .filter(job ->
+                                job.state().isComplete()
+                                        && !job.isImport()
+                                        && !job.isExpired()
+                                        && filter.test(job))
+                        .flatMap(job -> job.row().stream())
+                        .toList();
+        return RecoveryPoint.choose(queries.state(), rows, source, query, Optional.empty());
+    }
+
+    /** The stand-in's updates since it was last in service, newest first. */
+    private List<JobRecord> updates(String source) {
+        long since =
+                machines.lastChange(source, Long.MAX_VALUE)
+                        .map(MachinesInService.Change::fromMicros)
+                        .orElse(0L);
+        return jobs.stream()
+                .filter(job ->
+                        job.openedMicros() >= since && SourceRestores.isWarmUpdateOf(job, source))
+                .filter(job -> JobMachine.siteOf(job, client.view()) == Site.DR)
+                .toList();
+    }
+
+    boolean isUpdating() {
+        return jobs.stream()
+                .anyMatch(job ->
+                        job.state() == JobState.OPEN && job.level().equals(RestoreFlags.WARM));
+    }
+
+    /** The backup to apply now, if any. */
+    Optional<RecoveryPoint> due(String source) {
+        if (isInService(source)) {
+            return Optional.empty();
+        }
+        List<JobRecord> updates = updates(source);
+        return wanted(source).filter(point -> updates.isEmpty() || isDue(point, updates));
+    }
+
+    private boolean isDue(RecoveryPoint point, List<JobRecord> updates) {
+        JobRecord last = updates.getFirst();
+        if (last.state() == JobState.OPEN || !applies(last, point)) {
+            return last.state() != JobState.OPEN;
+        }
+        long failures = updates.stream().takeWhile(job -> !job.state().isComplete()).count();
+        long delay =
+                Micros.of(FIRST_RETRY_DELAY) << Math.clamp(failures - 1, 0, MAX_RETRY_DOUBLINGS);
+        return failures > 0
+                && last.reason() != EndReason.TARGET_IN_USE
+                && nowMicros >= last.endedMicros() + delay;
+    }
+
+    private static boolean applies(JobRecord update, RecoveryPoint point) {
+        return JobPlanner.pieceOf(update.job()).equals(Optional.of(point.backup().piece()));
+    }
+
+    WarmCopyView view(String source) {
+        Optional<JobRecord> last = updates(source).stream().findFirst();
+        Optional<RecoveryPoint> newest = choose(source, _ -> true, BackupQuery.at(nowMicros));
+        Optional<JobRecord> applied =
+                last.filter(job -> job.state().isComplete() && !isInService(source));
+        Optional<Long> holds =
+                applied.flatMap(job -> JobPlanner.pieceOf(job.job()))
+                        .flatMap(piece ->
+                                jobs.stream()
+                                        .flatMap(job -> job.row().stream())
+                                        .filter(row -> row.piece().equals(piece))
+                                        .findFirst())
+                        .map(RecoveryPoint::microsOf);
+        State state;
+        if (isInService(source)) {
+            state = State.IN_SERVICE;
+        } else if (last.isEmpty() || applied.isPresent()) {
+            state =
+                    applied.isPresent()
+                                    && newest.isPresent()
+                                    && applies(applied.get(), newest.get())
+                            ? State.CURRENT
+                            : State.BEHIND;
+        } else if (last.get().state() == JobState.OPEN) {
+            state = State.UPDATING;
+        } else {
+            state = last.get().reason() == EndReason.TARGET_IN_USE ? State.STOPPED : State.FAILED;
+        }
+        return new WarmCopyView(
+                client.id(),
+                client.name(),
+                source,
+                state,
+                holds.map(Moment::of).orElse(null),
+                holds.flatMap(held ->
+                                newest.map(point -> Math.max(0, point.micros() - held) / 1_000_000))
+                        .orElse(null),
+                last.map(JobRecord::id).orElse(null),
+                switch (state) {
+                    case FAILED, STOPPED -> last.orElseThrow().message();
+                    case BEHIND -> reasonToWait(source, newest);
+                    case CURRENT, UPDATING, IN_SERVICE -> "";
+                });
+    }
+
+    private String reasonToWait(String source, Optional<RecoveryPoint> newest) {
+        if (newest.isEmpty()) {
+            return "there is no backup to apply";
+        }
+        if (queries.activeSite() != Site.LOCAL) {
+            return "it follows only while local is active";
+        }
+        BackupFacts facts = BackupFactsReader.of(queries.state(), newest.get().backup());
+        if (wanted(source).equals(newest)) {
+            return "";
+        }
+        return facts.label() == BackupLabel.GOOD
+                ? "the newest backup is not protected yet"
+                : "the newest backup is " + facts.labelWords();
+    }
+}

@@ -1,0 +1,115 @@
+package io.holdfast.node.plans;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.Site;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Opens the jobs that update warm stand-ins, while local is active. Thread-safe. */
+public final class WarmFollower {
+    /** Leaves most of a storage's restore slots to the restores that people wait for. */
+    private static final int MAX_OPEN_UPDATES = 4;
+
+    private static final Logger LOG = LoggerFactory.getLogger(WarmFollower.class);
+
+    private final PlanContext context;
+
+    public WarmFollower(PlanContext context) {
+        this.context = context;
+    }
+
+    /** Opens the updates that are due: one for each client, those of critical clients first. */
+    public synchronized void runOnce() {
+        StateQueries queries = context.stateStore().queries();
+        ClusterState state = queries.state();
+        long free =
+                MAX_OPEN_UPDATES
+                        - state.openJobs().stream()
+                                .filter(job -> job.level().equals(RestoreFlags.WARM))
+                                .count();
+        if (free <= 0
+                || queries.activeSite() != Site.LOCAL
+                || state.pendingSwitchover().isPresent()) {
+            return;
+        }
+        List<WarmCopies> all =
+                WarmCopies.all(queries, context.nowMicros())
+                        .sorted(Comparator.comparing(copies -> !copies.client().view().critical()))
+                        .toList();
+        Set<UUID> busy = all.isEmpty() ? Set.of() : RunStore.clientsInOpenRuns(state);
+        for (WarmCopies copies : all) {
+            if (free == 0 || busy.contains(copies.client().id()) || copies.isUpdating()) {
+                continue;
+            }
+            Optional<RecoveryPoint> due =
+                    copies.sources().stream()
+                            .flatMap(source -> copies.due(source).stream())
+                            .findFirst();
+            try {
+                if (due.isPresent()) {
+                    var _ = open(queries, copies.client(), due.get(), SourceRestores.Purpose.WARM);
+                    free--;
+                }
+            } catch (ApiException e) {
+                LOG.debug(
+                        "The stand-in of {} is updated later: {}",
+                        copies.client().name(),
+                        e.getMessage());
+            }
+        }
+    }
+
+    /** Updates all copies of a client now, and returns the jobs. */
+    public synchronized List<UUID> update(String name, boolean overwrite) {
+        StateQueries queries = context.stateStore().queries();
+        Client client = queries.client(name);
+        WarmCopies copies = new WarmCopies(queries, client, context.nowMicros());
+        if (!client.view().warm()) {
+            throw ApiException.refused(
+                    "Client " + client.name() + " has no warm stand-in",
+                    "Turn it on: holdfast client set " + client.name() + " --warm");
+        }
+        if (queries.activeSite() != Site.LOCAL
+                || copies.sources().stream().anyMatch(copies::isInService)
+                || RunStore.clientsInOpenRuns(queries.state()).contains(client.id())) {
+            throw ApiException.refused(
+                    "The stand-in of "
+                            + client.name()
+                            + " is in service, or may be about to be; it was not overwritten",
+                    "Bring the client home first: holdfast plan run --help");
+        }
+        List<RecoveryPoint> points =
+                copies.sources().stream()
+                        .flatMap(source -> copies.wanted(source).stream())
+                        .toList();
+        if (points.isEmpty()) {
+            throw ApiException.refused(
+                    "Client "
+                            + client.name()
+                            + " has no clean, protected backup that a stand-in can follow",
+                    "See: holdfast backups --client " + client.name());
+        }
+        SourceRestores.Purpose purpose =
+                overwrite ? SourceRestores.Purpose.WARM_OVERWRITE : SourceRestores.Purpose.WARM;
+        return points.stream().map(point -> open(queries, client, point, purpose)).toList();
+    }
+
+    private UUID open(
+            StateQueries queries,
+            Client client,
+            RecoveryPoint point,
+            SourceRestores.Purpose purpose) {
+        UUID id = context.newId();
+        context.open(SourceRestores.open(queries, client, Site.DR, point, purpose, true, id));
+        return id;
+    }
+}
