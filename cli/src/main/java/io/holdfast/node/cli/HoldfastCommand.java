@@ -34,6 +34,7 @@ import io.holdfast.node.cli.dr.AckPolicyCommand;
 import io.holdfast.node.cli.dr.AutoFailoverCommand;
 import io.holdfast.node.cli.dr.FailoverCommand;
 import io.holdfast.node.cli.dr.LossLedgerCommand;
+import io.holdfast.node.cli.dr.PlanCommand;
 import io.holdfast.node.cli.dr.ReconcileCommand;
 import io.holdfast.node.cli.dr.RehearseCommand;
 import io.holdfast.node.cli.dr.ReplicationCommand;
@@ -160,6 +161,7 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
                     AutoFailoverCommand.class,
                     ResourceCommandFactory.Contacts.class,
                     ResourceCommandFactory.Links.class,
+                    PlanCommand.class,
                     AckPolicyCommand.class,
                     ReadmitCommand.class,
                     RecoveryCommands.Recover.class,

@@ -56,6 +56,7 @@ import picocli.CommandLine.Parameters;
             ClientCommand.Retire.class,
             ClientRenameCommand.class,
             ClientConfirmCommand.class,
+            ClientWarmCommand.class,
             ClientListCommand.class
         },
         footer = {"", "Example: holdfast client list"})

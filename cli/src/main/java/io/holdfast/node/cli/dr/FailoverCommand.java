@@ -2,10 +2,13 @@ package io.holdfast.node.cli.dr;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.FailoverView;
+import io.holdfast.node.api.PlanApi;
+import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.cli.access.EmergencyAccess;
 import io.holdfast.node.cli.support.ApiCommand;
+import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ConfirmationOptions;
@@ -36,6 +39,7 @@ import picocli.CommandLine.Option;
             "",
             "Example: holdfast failover --dry-run",
             "         holdfast failover --yes --json",
+            "         holdfast failover --plan shop",
             "         holdfast failover --config /srv/holdfast/nodes/d1/node.yml"
         })
 public final class FailoverCommand extends ApiCommand {
@@ -44,6 +48,15 @@ public final class FailoverCommand extends ApiCommand {
 
     @Option(names = "--dry-run", description = "Show the pre-flight only; change nothing.")
     private boolean dryRun;
+
+    @Option(
+            names = "--plan",
+            paramLabel = "PLAN",
+            description = "Then run this recovery plan, as 'holdfast plan run' does.")
+    private @Nullable String plan;
+
+    @Option(names = "--trusted", description = "With --plan. " + PlanCommand.TRUSTED_HELP)
+    private boolean trusted;
 
     @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
@@ -74,6 +87,9 @@ public final class FailoverCommand extends ApiCommand {
                     "A node of that site, where the context is older than the site and does not list it.")
     private @Nullable String host;
 
+    /** The JSON result with {@code --plan}. */
+    record FailoverAndRun(FailoverView failover, PlanRun run) {}
+
     @Override
     public ClusterClient connect() throws Exception {
         if (config == null) {
@@ -85,7 +101,7 @@ public final class FailoverCommand extends ApiCommand {
     }
 
     @Override
-    public int run(ClusterClient cluster, CommandOutput output) {
+    public int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
         Site to = Site.ofWord(site);
         if (host != null) {
             Endpoint given = Endpoint.parse(host);
@@ -100,6 +116,15 @@ public final class FailoverCommand extends ApiCommand {
         }
         List<ClusterClient.NodeHealth> nodes = cluster.failoverCandidates(to);
         ClusterClient.NodeHealth node = nodes.get(0);
+        if (plan == null
+                ? trusted
+                : node.api().plans().stream().noneMatch(known -> known.name().equals(plan))) {
+            throw CliException.usage(
+                    plan == null
+                            ? "--trusted needs --plan."
+                            : "There is no plan '" + plan + "'; nothing was done.",
+                    "See the plans with: holdfast plan list");
+        }
         PreflightView preflight = node.api().failoverPreflight();
         boolean refused =
                 preflight.verdict() == PreflightView.Verdict.REFUSED
@@ -128,7 +153,17 @@ public final class FailoverCommand extends ApiCommand {
                     preflight.role(),
                     null);
         }
-        confirmation.require(cluster, "Site " + to.word() + " becomes the active site.", output);
+        confirmation.require(
+                cluster,
+                "Site "
+                        + to.word()
+                        + " becomes the active site."
+                        + (plan == null
+                                ? ""
+                                : " Then the sources of plan "
+                                        + plan
+                                        + " are replaced there by their backups."),
+                output);
         UUID operation = JobCommandSupport.newId();
         Requests.Failover request =
                 new Requests.Failover(
@@ -139,6 +174,25 @@ public final class FailoverCommand extends ApiCommand {
                                 node.api(),
                                 () -> node.api().failover(request),
                                 FailoverView::steps);
+        if (plan != null) {
+            output.note(FailoverPrinter.format(view));
+            var start =
+                    new PlanApi.PlanStart(
+                            JobCommandSupport.newId(),
+                            plan,
+                            false,
+                            null,
+                            false,
+                            null,
+                            false,
+                            trusted,
+                            confirmation.reason());
+            PlanRun run =
+                    PlanRunPrinter.follow(
+                            cluster, PlanCommand.start(cluster, start, output), output);
+            output.result(new FailoverAndRun(view, run), PlanRunPrinter.format(run));
+            return PlanRunPrinter.exitCode(run);
+        }
         output.result(view, FailoverPrinter.format(view));
         if (config != null) {
             output.note(

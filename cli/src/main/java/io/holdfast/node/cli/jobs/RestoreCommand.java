@@ -49,6 +49,7 @@ import picocli.CommandLine.Parameters;
             "         holdfast restore 0192... --to crit --target /home/restored \\",
             "             --include docs --include mail/inbox",
             "         holdfast restore db1:/srv --target /srv --overwrite older --dry-run",
+            "         holdfast restore web1:/srv --target /srv --overwrite changed --delete",
             "         holdfast restore db1:postgres://orders --target postgres://copy",
             "         holdfast restore host1:libvirt://web01 --target libvirt://web01-copy",
             "         holdfast restore db1:mariadb://shop --until '2026-12-19 14:30' --overwrite",
@@ -121,7 +122,6 @@ public final class RestoreCommand extends ApiCommand {
             names = "--delete",
             description =
                     "Remove what the backup does not have, except what it excluded or could not read. Needs --overwrite changed or always.")
-    @SuppressWarnings("UnusedVariable")
     private boolean delete;
 
     @Option(
@@ -214,8 +214,20 @@ public final class RestoreCommand extends ApiCommand {
                         dryRun,
                         numericOwners,
                         id,
-                        grant);
+                        grant,
+                        delete);
         JobView job = JobCommandSupport.start(cluster, id, api -> api.startRestore(request));
+        if (delete
+                && job.identifiers().stream()
+                        .noneMatch(pair ->
+                                Identifier.parse(pair.output().logical())
+                                        .has(RestoreFlags.DELETE))) {
+            throw CliException.failed(
+                    "The leader is older than release 0.4, so job "
+                            + job.id()
+                            + " restores the files but removes none.",
+                    "Finish the upgrade, and repeat this: holdfast upgrade --check");
+        }
         return waiting.report(cluster, job, output);
     }
 

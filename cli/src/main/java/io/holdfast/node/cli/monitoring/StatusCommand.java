@@ -3,6 +3,7 @@ package io.holdfast.node.cli.monitoring;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.LinkView;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.api.WarmCopyView;
 import io.holdfast.node.cli.cluster.NodeCommand;
 import io.holdfast.node.cli.dr.AckPolicyCommand;
 import io.holdfast.node.cli.dr.AutoFailoverCommand;
@@ -35,6 +36,8 @@ import picocli.CommandLine.Command;
         },
         footer = {"", "Example: holdfast status"})
 public final class StatusCommand extends ApiCommand {
+    private static final int MAX_WARM_COPIES = 50;
+
     /** Limited because problems of one kind are repetitive. */
     private static final int MAX_PROBLEMS_PER_KIND = 10;
 
@@ -44,8 +47,34 @@ public final class StatusCommand extends ApiCommand {
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
         StatusView status = cluster.status();
-        output.result(status, format(status));
+        output.result(status, format(status).stripTrailing() + formatWarmCopies(status));
         return status.needs().isEmpty() ? ExitCode.DONE : ExitCode.NEEDS_ATTENTION;
+    }
+
+    /** Of many copies, lists those that lack the newest backup. */
+    private static String formatWarmCopies(StatusView status) {
+        List<WarmCopyView> copies = Objects.requireNonNullElse(status.warm(), List.of());
+        List<WarmCopyView> listed =
+                copies.stream()
+                        .filter(copy ->
+                                copies.size() <= MAX_WARM_COPIES
+                                        || copy.state() != WarmCopyView.State.CURRENT)
+                        .limit(MAX_WARM_COPIES)
+                        .toList();
+        CliFormat.Table table = new CliFormat.Table("WARM STAND-IN", "SOURCE", "DATA OF", "STATE");
+        listed.forEach(copy ->
+                table.row(
+                        copy.clientName(),
+                        copy.source(),
+                        CliFormat.time(copy.holds()),
+                        copy.summary()));
+        long current =
+                copies.stream().filter(copy -> copy.state() == WarmCopyView.State.CURRENT).count();
+        return (listed.isEmpty() ? "" : "\n\n" + table.toString().stripTrailing())
+                + (listed.size() == copies.size()
+                        ? ""
+                        : "\n%d of %d warm copies have the newest backup; --json lists each."
+                                .formatted(current, copies.size()));
     }
 
     /** Returns a line like {@code Link to dr, limited to 2.0 MB/s in office hours: caught up}. */

@@ -1,0 +1,209 @@
+package io.holdfast.chaos.feature;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.collect.ObjectArrays;
+import io.holdfast.node.api.PreflightView;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.api.WarmCopyView;
+import io.holdfast.node.api.WarmCopyView.State;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Warm stand-ins and recovery plans for files. Each agent has its own disk at the source's path, by a mount namespace. Needs root. */
+class PlansIT {
+    private SmallCluster cluster;
+
+    @BeforeEach
+    void start() throws Exception {
+        cluster = new SmallCluster();
+        cluster.processes.kill(List.of("agent-crit-local", "agent-crit-dr"));
+        cluster.sh(
+                """
+                mv source local; mkdir source dr; echo 1 >local/orders
+                for site in local dr; do
+                  hooks=cluster/agents/crit-$site/data/hooks; mkdir -p $hooks
+                  printf '#!/bin/sh\\ncd %s; echo "$HOLDFAST_ACTION %s" >>hooks.log; ! test -e "$HOLDFAST_ACTION.fails"\\n' "$PWD" $site >$hooks/app
+                  chmod 755 $hooks/app
+                done
+                cat >shop.yaml <<END
+                plans:
+                  shop:
+                    steps:
+                      - name: web
+                        restore: crit
+                        start: app
+                        check: app
+                        stop: app
+                        timeout: 3s
+                END
+                """);
+        startAgent("local");
+        startAgent("dr");
+        cluster.says(0, "apply", "-f", cluster.folder.resolve("shop.yaml").toString(), "--yes");
+        cluster.says(0, "client", "set", "crit", "--warm", "--yes");
+        backUpAndAwait(State.CURRENT);
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        cluster.close();
+    }
+
+    private void startAgent(String site) throws Exception {
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                "unshare",
+                                "--mount",
+                                "sh",
+                                "-c",
+                                "mount --bind \"$0\" \"$1\" && shift && exec \"$@\"",
+                                cluster.folder.resolve(site).toString(),
+                                cluster.source.toString()));
+        command.addAll(cluster.launch.programs().agent("crit-" + site));
+        cluster.processes.start("agent-crit-" + site, command, cluster.folder);
+    }
+
+    private WarmCopyView backUpAndAwait(State state) throws Exception {
+        cluster.backup();
+        cluster.awaitAllProtected();
+        return awaitCopy(state);
+    }
+
+    private WarmCopyView awaitCopy(State state) throws Exception {
+        return cluster.awaitStatus(status -> status.warm().getFirst().state() == state)
+                .warm()
+                .getFirst();
+    }
+
+    private List<String> needs() throws Exception {
+        return cluster.holdfast.status().needs().stream().map(StatusView.Need::kind).toList();
+    }
+
+    @Test
+    void theShopGoesToDrAndHomeWithEveryOrder() throws Exception {
+        cluster.sh("echo 2 >>local/orders; rm -r local/d1");
+        backUpAndAwait(State.CURRENT);
+        cluster.sh("diff -r local dr");
+        assertThat(cluster.says(0, "plan", "test", "shop")).contains("Would restore 0 files");
+        cluster.says(3, "plan", "run", "shop", "--yes");
+        assertThat(cluster.folder.resolve("hooks.log")).doesNotExist();
+
+        cluster.processes.kill(List.of("agent-crit-dr"));
+        cluster.sh("echo 3 >>local/orders; rm -r local/d2");
+        cluster.backup();
+        cluster.awaitAllProtected();
+        cluster.sh("cp -a local protected; echo unprotected >local/late");
+        cluster.processes.kill(List.of("l1", "agent-crit-local"));
+        startAgent("dr");
+        cluster.await(
+                cluster.holdfast::preflight,
+                check -> check.verdict() == PreflightView.Verdict.ALLOWED);
+        cluster.says(2, "failover", "--plan", "mistyped", "--yes");
+        cluster.says(0, "failover", "--plan", "shop", "--yes");
+        cluster.sh("diff -r protected dr");
+        awaitCopy(State.IN_SERVICE);
+
+        cluster.sh("echo 4 >>dr/orders");
+        assertThat(cluster.says(0, "plan", "run", "critical", "--yes")).contains("Not restored");
+        cluster.says(3, "client", "warm", "crit", "--overwrite");
+
+        cluster.launch.startServer("l1");
+        startAgent("local");
+        cluster.awaitStatus(status -> status.replication().equals("SYNC"));
+        cluster.says(0, "plan", "run", "shop", "--to", "local", "--dry-run");
+        assertThat(cluster.folder.resolve("local/late")).exists();
+        String home = cluster.says(0, "plan", "run", "shop", "--to", "local", "--yes");
+        cluster.sh("diff -r dr local");
+        assertThat(cluster.folder.resolve("local/orders")).hasContent("1\n2\n3\n4");
+        assertThat(cluster.holdfast.status().activeSite()).isEqualTo("local");
+        assertThat(cluster.folder.resolve("hooks.log"))
+                .hasContent("start dr\ncheck dr\nstop local\nstop dr\nstart local\ncheck local");
+        String saved = home.replaceFirst("(?s).*kept as backup (\\S+).*", "$1");
+        assertThat(cluster.says(0, "ls", saved)).contains("late");
+
+        awaitCopy(State.STOPPED);
+        cluster.says(0, "client", "warm", "crit", "--overwrite");
+        cluster.sh("echo 5 >>local/orders");
+        backUpAndAwait(State.CURRENT);
+        cluster.sh("diff -r local dr");
+    }
+
+    @Test
+    void followingSparesTheWritesOfOthersAndPassesOverRansomware() throws Exception {
+        cluster.sh("echo theirs >dr/note; echo 2 >>local/orders");
+        assertThat(backUpAndAwait(State.STOPPED).message()).contains("/note");
+        assertThat(needs()).contains("warm-stopped");
+        assertThat(cluster.folder.resolve("dr/orders")).hasContent("1");
+        cluster.sh("rm dr/note");
+        cluster.says(0, "client", "warm", "crit");
+        cluster.sh("diff -r local dr; cp -a local clean");
+
+        cluster.sh(
+                "for f in local/d*/*; do head -c 20000 /dev/urandom >\"$f.locked\"; rm \"$f\"; done");
+        cluster.holdfast.execute("backup", "crit");
+        cluster.awaitAllProtected();
+        assertThat(awaitCopy(State.BEHIND).message()).contains("suspect");
+        assertThat(cluster.says(5, "status")).contains("behind: the newest backup is suspect");
+
+        String[] exact = {
+            "restore", "crit", "--last-clean", "--target", cluster.source.toString(), "--delete"
+        };
+        cluster.says(2, exact);
+        assertThat(
+                        cluster.says(
+                                0,
+                                ObjectArrays.concat(
+                                        exact,
+                                        new String[] {"--overwrite", "changed", "--dry-run"},
+                                        String.class)))
+                .contains("200 would be removed");
+        cluster.says(0, "plan", "run", "shop", "--last-clean", "--yes");
+        cluster.sh("diff -r clean local; diff -r clean dr");
+    }
+
+    @Test
+    void aRunStopsAtAFailureAndSurvivesItsLeader() throws Exception {
+        cluster.sh("mv cluster/agents/crit-dr/data/hooks/app .");
+        assertThat(cluster.says(1, "plan", "test", "shop")).contains("There is no program app");
+        assertThat(needs()).contains("plan-test");
+        cluster.sh("mv app cluster/agents/crit-dr/data/hooks; touch start.fails check.fails");
+        cluster.loseLocalSiteAndFailOver();
+
+        assertThat(cluster.says(1, "plan", "run", "shop", "--yes"))
+                .contains("FAILED  start crit app", "WAITING check");
+        assertThat(needs()).contains("plan-stopped");
+        cluster.sh("rm start.fails");
+        Thread retry =
+                Thread.ofVirtual().start(() -> cluster.holdfast.execute("plan", "retry", "shop"));
+        cluster.await(() -> cluster.sh("cat hooks.log"), log -> log.contains("check"));
+        cluster.processes.kill(List.of("d1"));
+        cluster.launch.startServer("d1");
+        retry.join();
+        assertThat(cluster.says(1, "plan", "runs", "shop", "--wait"))
+                .contains("DONE    start", "FAILED  check");
+        assertThat(cluster.sh("grep -c start hooks.log")).isEqualTo("2");
+        assertThat(cluster.says(6, "plan", "skip", "shop")).contains("SKIPPED check");
+        assertThat(needs()).doesNotContain("plan-stopped");
+    }
+
+    @Test
+    void aPlanIsExportedAsItWasAppliedAndIsTestedOnItsSchedule() throws Exception {
+        cluster.says(0, "schedule", "add", "often", "--cron", "* * * * *");
+        cluster.says(0, "plan", "set", "shop", "--test-schedule", "often", "--yes");
+        Path exported =
+                Files.writeString(cluster.folder.resolve("all.yaml"), cluster.says(0, "export"));
+        assertThat(exported).content().contains("- name: web");
+        assertThat(cluster.says(0, "apply", "-f", exported.toString(), "--dry-run"))
+                .doesNotContain("shop");
+        assertThat(cluster.holdfast.execute("client", "rename", "crit", "other").err())
+                .contains("plan 'shop'");
+        cluster.await(() -> cluster.says(0, "plan", "list"), list -> list.contains("COMPLETE"));
+    }
+}

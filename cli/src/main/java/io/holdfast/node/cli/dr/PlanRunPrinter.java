@@ -1,0 +1,134 @@
+package io.holdfast.node.cli.dr;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.PlanRun;
+import io.holdfast.node.api.PlanRun.Task;
+import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.CliFormat;
+import io.holdfast.node.cli.support.ClusterClient;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.JobCommandSupport;
+import io.holdfast.standard.TimeSpan;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Follows a run of a plan, and prints its report. */
+final class PlanRunPrinter {
+    /** A larger stage lists only what needs attention. */
+    private static final int MAX_LISTED_TASKS = 20;
+
+    /** How long no leader may answer, as during the run's own switchover. */
+    private static final Duration MAX_OUTAGE = Duration.ofMinutes(2);
+
+    private PlanRunPrinter() {}
+
+    /** Waits until the run ends or stops. */
+    static PlanRun follow(ClusterClient cluster, PlanRun started, CommandOutput output)
+            throws InterruptedException {
+        PlanRun run = started;
+        long began = System.nanoTime();
+        long answered = began;
+        try (CommandOutput.Progress progress = output.progress()) {
+            while (run.state() == PlanRun.State.RUNNING) {
+                progress.show(currentWork(run));
+                JobCommandSupport.sleepBeforePoll(began);
+                try {
+                    run = cluster.poll(api -> api.planRun(started.id()));
+                    answered = System.nanoTime();
+                } catch (ApiException | CliException e) {
+                    if (System.nanoTime() - answered > MAX_OUTAGE.toNanos()) {
+                        throw e;
+                    }
+                }
+            }
+        }
+        return run;
+    }
+
+    private static String currentWork(PlanRun run) {
+        List<Task> active =
+                run.tasks().stream()
+                        .filter(task ->
+                                task.state() == TaskState.RUNNING
+                                        || task.state() == TaskState.COPYING)
+                        .toList();
+        if (active.isEmpty()) {
+            return "Starting";
+        }
+        Task task = active.getLast();
+        return "%s (%d of %d): %s%s %s"
+                .formatted(
+                        run.stages().get(task.stage()).name(),
+                        task.stage() + 1,
+                        run.stages().size(),
+                        task.title(),
+                        active.size() == 1 ? "." : ", and " + (active.size() - 1) + " more.",
+                        task.progress().message())
+                .strip();
+    }
+
+    static int exitCode(PlanRun run) {
+        return switch (run.state()) {
+            case RUNNING, COMPLETE -> ExitCode.DONE;
+            case COMPLETE_WITH_WARNINGS -> ExitCode.INCOMPLETE;
+            case STOPPED, FAILED, CANCELLED -> ExitCode.FAILED;
+        };
+    }
+
+    static String format(PlanRun run) {
+        List<String> lines = new ArrayList<>();
+        for (int i = 0; i < run.stages().size(); i++) {
+            Long rto = run.stages().get(i).rtoSeconds();
+            List<Task> tasks = run.tasksOf(i);
+            lines.add(
+                    run.stages().get(i).name()
+                            + run.secondsUntilEndOf(i)
+                                    .map(seconds -> ": ended after " + CliFormat.seconds(seconds))
+                                    .orElse("")
+                            + (rto == null
+                                    ? ""
+                                    : "; RTO "
+                                            + TimeSpan.of(Duration.ofSeconds(rto))
+                                            + (run.missesRto(i) ? " MISSED" : "")));
+            List<Task> listed =
+                    tasks.stream()
+                            .filter(task ->
+                                    tasks.size() <= MAX_LISTED_TASKS
+                                            || (task.state() != TaskState.DONE
+                                                    && task.state() != TaskState.WAITING))
+                            .toList();
+            listed.forEach(task -> lines.add(format(task)));
+            if (listed.size() < tasks.size()) {
+                long done = tasks.stream().filter(task -> task.state() == TaskState.DONE).count();
+                lines.add("  %d of %d done; --json lists each".formatted(done, tasks.size()));
+            }
+        }
+        lines.add(
+                "The %s of plan %s at %s is %s."
+                        .formatted(run.noun(), run.request().plan(), run.site(), run.state()));
+        if (run.state() == PlanRun.State.STOPPED) {
+            lines.add(
+                    "Remove the cause, then: holdfast plan retry %1$s. Or go on without: holdfast plan skip %1$s"
+                            .formatted(run.id()));
+        } else if (run.state() == PlanRun.State.RUNNING) {
+            lines.add("Follow it with: holdfast plan runs " + run.id() + " --wait");
+        }
+        return String.join("\n", lines);
+    }
+
+    private static String format(Task task) {
+        PlanRun.Progress progress = task.progress();
+        boolean needsLog =
+                progress.job() != null
+                        && (task.state() == TaskState.FAILED || task.state() == TaskState.WARNING);
+        return "  %-8s%s%s%s"
+                .formatted(
+                        task.state(),
+                        task.title(),
+                        progress.message().isEmpty() ? "" : ": " + progress.message(),
+                        needsLog ? " (job " + progress.job() + ")" : "");
+    }
+}
