@@ -90,6 +90,8 @@
     @else
       <section aria-labelledby="w4">
         <h2 id="w4">What now</h2>
+        !{var plans = visit.tryCached("plans", java.time.Duration.ofSeconds(5), api -> api.plans()).value();}
+        @if(plans != null && !plans.isEmpty() && visit.rights().maySomewhere(Permission.RESTORE))<div class="gap">@template.plans.start(visit, plans)</div>@endif
         <div class="row">
           @if(visit.rights().maySomewhere(Permission.RESTORE))<a class="btn primary" href="/restore">@template.kit.i("restore")Restore something</a>@endif
           <a class="btn" href="/dr?show=loss">See what may be lost${sites.isDrActive() ? ", and how to fail back" : ""}</a></div>

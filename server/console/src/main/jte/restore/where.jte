@@ -16,7 +16,8 @@
     <fieldset class="stack"><legend>Where to</legend>
       @if(model.clients().canRestoreToOrigin(piece))
         @template.restore.place(model, "beside", "Beside the original", "Into a folder on " + piece.clientName() + ". Nothing is overwritten.")
-        @template.restore.place(model, "replace", "Original location", "Overwrites existing files; the next page lists them first. Files that the backup lacks stay, also those that ransomware has renamed.")
+        @template.restore.place(model, "replace", "Original location", "Overwrites existing files; the next page lists them first. Files that the backup lacks stay.")
+        @template.restore.place(model, "exact", "Exactly as it was", "In the original location. Also removes what the backup lacks, such as files that ransomware has renamed; the next page lists them first. What the backup excluded stays.")
         @template.restore.place(model, "missing", "Only what is missing", "In the original location; existing files are kept.")
       @endif
       @template.restore.place(model, "other", "Another client", "Its agent may then read all of this backup. Owners and groups are matched by name.")

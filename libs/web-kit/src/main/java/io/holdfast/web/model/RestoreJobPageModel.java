@@ -29,7 +29,7 @@ public record RestoreJobPageModel(
 
     private static final Pattern DRY_RUN_MESSAGE_PATTERN =
             Pattern.compile(
-                    "Would restore # files of # bytes: # new, # in place of what is there; # stay as they are\\. Nothing was written(?:\\. # bytes are free there)?(?:\\. )?(.*)"
+                    "Would restore # files of # bytes: # new, # in place of what is there; # stay as they are(?:; # would be removed)?\\. Nothing was written(?:\\. # bytes are free there)?(?:\\. )?(.*)"
                             .replace("#", "(\\d{1,3}(?:,\\d{3}){0,5})"));
 
     /**
@@ -39,7 +39,13 @@ public record RestoreJobPageModel(
      * @param caution what else its agent says; may be empty
      */
     public record Counted(
-            long files, long bytes, long replaced, long kept, long free, String caution) {
+            long files,
+            long bytes,
+            long replaced,
+            long kept,
+            long removed,
+            long free,
+            String caution) {
         /** Parses the job's message, the only place that stores these numbers. Empty if the agent words it differently. */
         static Optional<Counted> parse(String message) {
             return DRY_RUN_MESSAGE_PATTERN
@@ -52,8 +58,13 @@ public record RestoreJobPageModel(
                                     number(m.group(2)),
                                     number(m.group(4)),
                                     number(m.group(5)),
-                                    m.group(6) == null ? -1 : number(m.group(6)),
-                                    m.group(7)));
+                                    m.group(6) == null ? 0 : number(m.group(6)),
+                                    m.group(7) == null ? -1 : number(m.group(7)),
+                                    m.group(8)));
+        }
+
+        private String removalSuffix() {
+            return removed > 0 ? ", and remove " + PageFormat.count(removed) : "";
         }
 
         private static long number(String digits) {
@@ -75,7 +86,9 @@ public record RestoreJobPageModel(
 
     /** Whether the restore would overwrite files. Without dry-run counts, whether its mode allows that. */
     public boolean overwritesFiles() {
-        return dryRunCounts().map(c -> c.replaced > 0).orElse(plan.overwrite().replaces());
+        return dryRunCounts()
+                .map(c -> c.replaced > 0 || c.removed > 0)
+                .orElse(plan.overwrite().replaces());
     }
 
     /**
@@ -112,8 +125,11 @@ public record RestoreJobPageModel(
         }
         if (isDryRun()) {
             return dryRunCounts()
-                    .filter(c -> c.replaced > 0)
-                    .map(c -> "This would overwrite " + PageFormat.count(c.replaced, "file"))
+                    .filter(c -> c.replaced > 0 || c.removed > 0)
+                    .map(c ->
+                            "This would overwrite "
+                                    + PageFormat.count(c.replaced, "file")
+                                    + c.removalSuffix())
                     .orElse(
                             dryRunCounts().filter(c -> c.free >= 0 && c.free < c.bytes).isPresent()
                                     ? "There may not be enough free space"
@@ -135,7 +151,8 @@ public record RestoreJobPageModel(
                                         + PageFormat.count(c.files, "file")
                                         + (c.replaced > 0
                                                 ? ", overwrite " + PageFormat.count(c.replaced)
-                                                : ""))
+                                                : "")
+                                        + c.removalSuffix())
                         .orElse("");
     }
 

@@ -5,6 +5,7 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreFlags;
 import io.holdfast.standard.Source;
 import io.holdfast.web.page.PageLinks;
 import java.util.ArrayList;
@@ -19,7 +20,17 @@ import org.jspecify.annotations.Nullable;
  * @param target the destination folder on that client
  */
 public record RestorePlan(
-        RestoreSelection selection, String client, String target, Overwrite overwrite) {
+        RestoreSelection selection,
+        String client,
+        String target,
+        Overwrite overwrite,
+        boolean delete) {
+    /** A restore that removes nothing. */
+    public RestorePlan(
+            RestoreSelection selection, String client, String target, Overwrite overwrite) {
+        this(selection, client, target, overwrite, false);
+    }
+
     /** Rebuilds the plan from a job rather than from the link, so that the review starts exactly what the dry run tested. */
     public static RestorePlan of(JobView job, PieceView piece) {
         Identifier output = outputIdentifier(job);
@@ -27,7 +38,8 @@ public record RestorePlan(
                 RestoreSelection.of(piece, output),
                 job.clientName(),
                 Source.place(output),
-                Overwrite.of(output));
+                Overwrite.of(output),
+                output.has(RestoreFlags.DELETE));
     }
 
     static Identifier outputIdentifier(JobView job) {
@@ -49,7 +61,8 @@ public record RestorePlan(
                 dryRun,
                 false,
                 job,
-                grant);
+                grant,
+                delete);
     }
 
     /** Returns the equivalent {@code holdfast restore} command. */
@@ -62,6 +75,9 @@ public record RestorePlan(
         selection.absolutePaths().forEach(path -> words.addAll(List.of("--include", path)));
         if (overwrite != Overwrite.REFUSE) {
             words.addAll(List.of("--overwrite", overwrite.word()));
+        }
+        if (delete) {
+            words.add("--delete");
         }
         return PageLinks.command(words.toArray(String[]::new));
     }

@@ -26,6 +26,7 @@ public final class ConsoleMenu {
                     new Item("", "/report", "file", "Report"),
                     new Item("Recover", "/restore", "restore", "Restore"),
                     new Item("", "/dr", "dr", "Disaster recovery"),
+                    new Item("", "/plans", "play", "Recovery plans"),
                     new Item("Set up", "/start", "plus", "First steps"),
                     new Item("", "/policies", "policy", "Policies"),
                     new Item("", "/replication", "replication", "Replication table"),

@@ -49,6 +49,8 @@ public record RestoreDestinationPage(
         return switch (placement) {
             case "beside" -> new RestorePlan(inPlace, own, target, Overwrite.REFUSE);
             case "replace" -> new RestorePlan(inPlace, own, inPlace.folder(), Overwrite.ALWAYS);
+            case "exact" ->
+                    new RestorePlan(inPlace, own, inPlace.folder(), Overwrite.CHANGED, true);
             case "missing" -> new RestorePlan(inPlace, own, inPlace.folder(), Overwrite.NEVER);
             case String other when other.equals("other") && !client.isEmpty() ->
                     new RestorePlan(selection, client, target, Overwrite.REFUSE);

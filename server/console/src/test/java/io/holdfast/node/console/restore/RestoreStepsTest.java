@@ -73,7 +73,7 @@ class RestoreStepsTest {
                 new IdentifierView(
                         planned.pairs().getFirst().output().toString(), null, null, List.of());
         String message =
-                new RestorePreview.Result(1200, replaced, 0, 500, 0, null, "").summary()
+                new RestorePreview.Result(1200, replaced, 0, 500, 0, null, "", 0).summary()
                         + ". "
                         + free
                         + " bytes are free there";

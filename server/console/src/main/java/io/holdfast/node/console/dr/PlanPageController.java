@@ -1,0 +1,121 @@
+package io.holdfast.node.console.dr;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.PlanApi;
+import io.holdfast.node.api.PlanRun;
+import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.web.page.PageController;
+import io.holdfast.web.page.PageLinks;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.MediaType;
+import io.micronaut.http.annotation.Get;
+import io.micronaut.http.annotation.Post;
+import java.security.SecureRandom;
+import java.util.Base64;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The pages of recovery plans: their readiness, and the timeline of each run. */
+@PageController
+class PlanPageController {
+    private final SecureRandom random = new SecureRandom();
+
+    @Get("/plans")
+    HttpResponse<?> list(ConsoleRequest request) {
+        return list(request, null);
+    }
+
+    private HttpResponse<?> list(ConsoleRequest request, @Nullable ApiException error) {
+        return request.render(
+                "plans/plans",
+                new PlansPage(request.api().plans(), request.api().planRuns(), error));
+    }
+
+    @Post("/plans/start")
+    HttpResponse<?> start(ConsoleRequest request) {
+        String kind = request.field("kind");
+        boolean changesClients = kind.equals("run") || kind.equals("home");
+        if (changesClients && !DrFormSupport.isConfirmed(request, request.sites().view().name())) {
+            return request.redirect(PageLinks.to("/plans", "wrong", "word"));
+        }
+        if (changesClients && !DrFormSupport.isCurrentEpoch(request)) {
+            return request.redirect(PageLinks.to("/plans", "wrong", "epoch"));
+        }
+        var start =
+                new PlanApi.PlanStart(
+                        Uuid7.of(request.now().toEpochMilli(), random),
+                        request.field("plan"),
+                        !changesClients,
+                        kind.equals("home") ? Site.LOCAL.word() : null,
+                        false,
+                        null,
+                        false,
+                        !request.field("trusted").isEmpty(),
+                        DrFormSupport.AUDIT_REASON);
+        try {
+            return request.redirect("/plans/runs/" + request.api().startPlan(start).id());
+        } catch (ApiException e) {
+            return list(request, e);
+        }
+    }
+
+    @Get("/plans/runs/{id}")
+    HttpResponse<?> show(ConsoleRequest request, UUID id) {
+        return show(request, id, null);
+    }
+
+    private static HttpResponse<?> show(
+            ConsoleRequest request, UUID id, @Nullable ApiException error) {
+        PlanRun run = request.api().planRun(id);
+        List<PlanApi.GuestScreen> screens = List.of();
+        try {
+            screens =
+                    run.request().test() && run.state().hasEnded()
+                            ? request.api().planScreens(id)
+                            : screens;
+        } catch (ApiException e) {
+            if (!e.isForbidden()) {
+                throw e;
+            }
+        }
+        return request.render("plans/run", new PlanRunPage(run, screens, error));
+    }
+
+    @Post("/plans/runs/{id}")
+    HttpResponse<?> control(ConsoleRequest request, UUID id) {
+        PlanApi.PlanAction action =
+                Stream.of(PlanApi.PlanAction.values())
+                        .filter(one -> one.name().equals(request.field("action")))
+                        .findFirst()
+                        .orElseThrow(() ->
+                                new FormatException(
+                                        "action",
+                                        request.field("action"),
+                                        "RETRY, SKIP or CANCEL"));
+        try {
+            var _ =
+                    request.api()
+                            .controlPlan(
+                                    new PlanApi.PlanControl(
+                                            id, action, DrFormSupport.AUDIT_REASON));
+            return request.redirect("/plans/runs/" + id);
+        } catch (ApiException e) {
+            return show(request, id, e);
+        }
+    }
+
+    @Get("/plans/runs/{id}/screens/{index}")
+    HttpResponse<?> screen(ConsoleRequest request, UUID id, int index) {
+        List<PlanApi.GuestScreen> screens = request.api().planScreens(id);
+        if (index < 0 || index >= screens.size()) {
+            throw ApiException.notFound("This test has no such screen.", "See the test's page.");
+        }
+        return HttpResponse.ok(Base64.getDecoder().decode(screens.get(index).png()))
+                .contentType(MediaType.IMAGE_PNG_TYPE);
+    }
+}
