@@ -71,6 +71,7 @@ final class SiteLossDrill {
     private final DrillJobRunner jobs;
     private final DrillS3Server s3Server;
     private final DrillPoolScenario pool;
+    private final DrillApplication application;
     private final String passphrase = UUID.randomUUID().toString();
 
     // State that is carried from one step to the next.
@@ -103,6 +104,7 @@ final class SiteLossDrill {
         this.progress = progress;
         this.report = report;
         this.s3Server = s3Server;
+        this.application = new DrillApplication(workspace, launcher, cli, progress);
         this.poller = new Poller(processes, cli);
         this.jobs = new DrillJobRunner(workspace, cli, poller, progress, report);
         this.pool =
@@ -260,6 +262,7 @@ final class SiteLossDrill {
         List<TreeMutator.Change> changes =
                 new TreeMutator(criticalDataFolder(), "day-1", 101).apply(100);
         progress.printDetail(TreeMutator.summary(changes));
+        application.install(CRITICAL_CLIENT, criticalDataFolder());
         TreeDigest newestProtectedDigest =
                 jobs.digest("checksum its files again", criticalDataFolder());
         JobView incremental =
@@ -453,6 +456,14 @@ final class SiteLossDrill {
     private void continueAtDr()
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         progress.beginStep(7, "Continue at DR");
+        if (application.startAndAsk()) {
+            addEvent("an application answers at DR");
+        }
+        poller.awaitStatus(
+                "the plan's backup to end",
+                topology.dr(),
+                PROTECT_TIMEOUT_SECONDS,
+                s -> s.openJobs() == 0);
         progress.beginPhase("a day's work on the DR system");
         progress.printDetail(
                 TreeMutator.summary(
