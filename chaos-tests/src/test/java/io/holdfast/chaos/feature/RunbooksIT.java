@@ -131,11 +131,12 @@ class RunbooksIT {
         TreeDigest atDr = work("made-at-dr");
         cluster.launch.startAgent("crit-local");
         cluster.launch.startAgent("web1-local");
-        page.followUpTo("Restore the original clients");
-        SmallCluster.deleteTree(cluster.source);
+        page.followUpTo("Fail back");
+        page.typeNext();
+        cluster.awaitStatus(status -> status.replication().equals("SYNC"));
         Result restore = page.typeNext();
         assertThat(restore.exit()).as("%s", restore).isEqualTo(6);
-        assertThat(restore.out()).contains("holdfast restore " + unseen);
+        assertThat(restore.out()).contains(unseen.toString());
         page.follow();
 
         assertSame(atDr, cluster.source);
