@@ -49,6 +49,11 @@ public interface StreamMethod extends Method {
         return StreamBackup.ofOne(backup, dumper);
     }
 
+    /** The restore of a dump. */
+    static Transfer transfer(Restore restore, Loader loader) {
+        return StoredDump.transfer(restore, loader);
+    }
+
     @Override
     default Transfer source(Backup backup) {
         return transfer(backup, dump(backup.input()));
@@ -56,6 +61,6 @@ public interface StreamMethod extends Method {
 
     @Override
     default Transfer target(Restore restore) {
-        return StoredDump.transfer(restore, load(restore.output()));
+        return transfer(restore, load(restore.output()));
     }
 }

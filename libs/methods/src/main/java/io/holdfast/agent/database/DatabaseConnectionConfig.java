@@ -26,6 +26,7 @@ final class DatabaseConnectionConfig {
     /** The server used when an identifier names none. */
     static final String DEFAULT_SERVER = "main";
 
+    static final String SERVER_NAME_REGEX = "[\\w.:\\[\\]-]{1,200}";
     static final List<String> SERVER_PARAMS = List.of("server", "IP");
 
     private static final List<String> KEYS =
@@ -39,6 +40,7 @@ final class DatabaseConnectionConfig {
                     "programs",
                     "run-as",
                     "logs",
+                    "data-directory",
                     "scratch",
                     "scratch-server");
 
@@ -70,7 +72,7 @@ final class DatabaseConnectionConfig {
     static DatabaseConnectionConfig forServer(Path home, String kind, String name)
             throws IOException {
         Path folder = home.resolve("databases");
-        if (!name.matches("[\\w.:\\[\\]-]{1,200}")) {
+        if (!name.matches(SERVER_NAME_REGEX)) {
             throw new JobFailed("'" + name + "' is not a server name");
         }
         Path file =

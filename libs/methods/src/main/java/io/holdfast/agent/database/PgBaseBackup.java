@@ -39,7 +39,8 @@ final class PgBaseBackup {
 
     private PgBaseBackup() {}
 
-    static void backUp(DatabaseConnectionConfig server, DumpWriter dump) throws IOException {
+    static void backUp(String name, DatabaseConnectionConfig server, DumpWriter dump)
+            throws IOException {
         JobMonitor monitor = dump.monitor();
         PgClientRunner postgres =
                 PgClientRunner.connect(server, monitor, PgClientRunner.MAINTENANCE_DATABASES);
@@ -68,6 +69,7 @@ final class PgBaseBackup {
                     "A tablespace was created or dropped during the backup. Run it again");
         }
         dump.addNote(PgDumpArchive.SERVER_VERSION_KEY, postgres.version().toString());
+        PgServerFolder.note(name, postgres, dump);
         PgRestoredConfig.reportRestore(postgres, monitor);
         PgExternalConfigFiles.backUp(postgres, dump);
         PgDatabaseCheck.recordLocales(postgres, dump);

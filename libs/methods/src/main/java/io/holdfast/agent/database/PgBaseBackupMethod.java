@@ -1,8 +1,10 @@
 package io.holdfast.agent.database;
 
 import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.piece.WarmCopy;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.RestoreFlags;
 import io.holdfast.transport.wire.RpcErrors;
 import java.nio.file.Path;
 import java.util.List;
@@ -10,10 +12,13 @@ import java.util.List;
 /**
  * The method {@code pgbase://SERVER}: a whole PostgreSQL server, by {@code pg_basebackup}, with the WAL that it has archived
  * since the previous backup. A restore to {@code pgbase:///FOLDER} creates a data folder and recovers it with a temporary server, which proves that it starts.
+ * A restore to {@code pgbase://SERVER} does so in that server's own folder.
  *
  * @param home the agent's folder
  */
 record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
+    private static final String UNTRUSTED_MESSAGE =
+            "A data folder holds commands that its server runs";
 
     @Override
     public String name() {
@@ -28,7 +33,7 @@ record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
     @Override
     public Parameters targetParameters() {
         return StreamMethod.restoreParameters(
-                List.of(RestoreUndoLog.SKIP_FAILED),
+                List.of(RestoreUndoLog.SKIP_FAILED, RestoreFlags.WARM),
                 List.of(
                         "server",
                         PitrLogs.UNTIL_PARAM,
@@ -40,25 +45,65 @@ record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
     public Dumper dump(Identifier input) {
         return dump ->
                 PgBaseBackup.backUp(
+                        input.location(),
                         DatabaseConnectionConfig.forServer(
                                 home, PgClientRunner.KIND, input.location()),
                         dump);
     }
 
     @Override
+    public Transfer target(Restore restore) {
+        Identifier output = restore.output();
+        if (!output.location().matches(DatabaseConnectionConfig.SERVER_NAME_REGEX)) {
+            return StreamMethod.super.target(restore);
+        }
+        var _ = PitrLogs.targetTime(output);
+        if (output.param("server").isPresent()) {
+            throw RpcErrors.refused(
+                    "Refused output " + output + ": it names two servers", "Omit server:");
+        }
+        if (output.has(RestoreFlags.WARM)
+                && output.param(PgBaseRestore.TABLESPACES_PARAM).isPresent()) {
+            throw RpcErrors.refused(
+                    "Refused output "
+                            + output
+                            + ": a warm copy keeps its tablespaces in its data folder",
+                    "Omit tablespaces:");
+        }
+        return StreamMethod.transfer(
+                restore,
+                stored -> {
+                    stored.requireTrusted(UNTRUSTED_MESSAGE);
+                    try (WarmCopy record =
+                            WarmCopy.open(
+                                    home, name() + "://" + output.location(), stored.monitor())) {
+                        return new PgInPlaceRestore(home, output, restore.piece(), stored, record)
+                                .run();
+                    }
+                });
+    }
+
+    /** Returns the loader for a new folder. */
+    @Override
     public Loader load(Identifier output) {
         var _ = PitrLogs.targetTime(output);
         if (!output.location().matches("/[^\\p{Cntrl}]+")) {
             throw RpcErrors.refused(
-                    "Refused output " + output + ": a whole server is restored into a new folder",
-                    "Name one, as in: --target pgbase:///var/lib/postgresql/restored");
+                    "Refused output " + output + ": it names neither a server nor a new folder",
+                    "Name one, as in: --target pgbase://main or --target pgbase:///var/lib/postgresql/restored");
+        }
+        if (output.has(RestoreFlags.WARM)) {
+            throw RpcErrors.refused(
+                    "Refused output " + output + ": a warm copy is kept in a server's own folder",
+                    "Name the server, as in: --target 'pgbase://main?warm'");
         }
         return stored -> {
-            stored.requireTrusted("A data folder holds commands that its server runs");
+            stored.requireTrusted(UNTRUSTED_MESSAGE);
             return new PgBaseRestore(
                             DatabaseConnectionConfig.of(home, PgClientRunner.KIND, output),
                             output,
-                            stored)
+                            stored,
+                            Path.of(output.location()))
                     .run();
         };
     }

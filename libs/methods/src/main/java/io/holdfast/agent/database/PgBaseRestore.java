@@ -5,7 +5,9 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.ExternalProgram;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.RestoreFlags;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -15,8 +17,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** One restore of a base backup, with its shipped or archived WAL, into a new data folder. */
+/** One restore of a base backup, with its shipped or archived WAL, into a new data folder. {@link PgInPlaceRestore} uses its steps. */
 final class PgBaseRestore {
     /** The parameter that names the tablespace folder; also that folder's default name. */
     static final String TABLESPACES_PARAM = "tablespaces";
@@ -32,16 +35,21 @@ final class PgBaseRestore {
     private final PgDataFolder folder;
     private final Path tablespaces;
     private final String archiveName;
+    private final boolean staysWarm;
     private boolean hasTablespaces;
+    private long backupStart;
+    private Optional<PgWalScan> logs = Optional.empty();
+    private @Nullable PgRecovery recovery;
 
-    PgBaseRestore(DatabaseConnectionConfig server, Identifier output, StoredDump stored)
+    PgBaseRestore(DatabaseConnectionConfig server, Identifier output, StoredDump stored, Path path)
             throws IOException {
+        this.staysWarm = output.has(RestoreFlags.WARM);
         this.output = output;
         this.stored = stored;
         this.until = PitrLogs.targetTime(output);
         this.base = PitrLogs.baseDump(stored, until);
         this.hasShippedWal = stored.folder(PgWalShipper.BASE_FOLDER).isPresent();
-        this.folder = new PgDataFolder(server, Path.of(output.location()), stored.monitor());
+        this.folder = new PgDataFolder(server, path, stored.monitor());
         this.tablespaces =
                 folder.path().resolve(output.param(TABLESPACES_PARAM).orElse(TABLESPACES_PARAM));
         this.hasTablespaces = base.names().contains(PgBaseBackup.BASE_WITH_TABLESPACES);
@@ -51,66 +59,73 @@ final class PgBaseRestore {
 
     /** @return the outcome message */
     String run() throws IOException {
-        checkPrerequisites();
-        long backupStart =
-                PgWalScan.backupStart(base.peek(archiveName).readNBytes(PgWalScan.LABEL_BYTES));
-        Optional<PgWalScan> logs =
-                hasShippedWal || until.isPresent()
-                        ? Optional.of(scanLogs(backupStart))
-                        : Optional.empty();
-        PgWalScan baseWal = new PgWalScan(backupStart, Instant.MAX);
-        Optional<PgWalFingerprint> notedEnd =
-                PgWalFingerprint.backupEndsOf(base).stream().findFirst();
-        if (notedEnd.isPresent()) {
-            requireSameHistory(logs, notedEnd);
-        } else if (logs.isPresent() && stored.dryRun()) {
-            // A real restore checks this after unpacking, so as to read the archive only once.
-            baseWal.read(
-                    tar().and("--to-stdout", "--wildcards", "pg_wal/" + "[0-9A-F]".repeat(24))
-                            .openOutput(stored.monitor(), base.peek(archiveName)));
-            requireSameHistory(logs, baseWal.backupEnd());
-        }
+        checkFolders();
+        checkPrograms();
+        checkWal();
         if (stored.dryRun()) {
-            return summary(logs);
+            return summary("The server", lastTransaction());
         }
         try (RestoreUndoLog undo = new RestoreUndoLog(stored)) {
-            unpack(undo);
-            baseWal.read(folder.readWal());
-            requireSameHistory(logs, baseWal.backupEnd());
-            requireExtension(baseWal);
-            String next = recover(baseWal, logs, undo);
-            folder.run(
-                    "sync",
-                    "--file-system",
-                    folder.path(),
-                    hasTablespaces ? tablespaces : folder.path());
+            PgReplayGoal goal = unpack(stored.job().toString(), undo);
+            replay(goal);
+            openDatabases(goal);
+            syncAll();
+            String next = unloggedTablesNote() + configure(goal, PgRestoredConfig.SPARE_PORT);
             undo.commit();
-            return summary(logs) + ", and stopped" + next;
+            return summary("The server", lastTransaction()) + ", and stopped" + next;
         }
     }
 
-    private String summary(Optional<PgWalScan> logs) throws JobFailed {
-        return RestoreUndoLog.outcomeMessage(stored, false, "The server in " + folder.path())
+    /** Reads the WAL that is to be replayed, and fails unless it continues the base backup. Writes nothing. */
+    void checkWal() throws IOException {
+        backupStart =
+                PgWalScan.backupStart(base.peek(archiveName).readNBytes(PgWalScan.LABEL_BYTES));
+        logs = hasShippedWal || until.isPresent() ? Optional.of(scanLogs()) : Optional.empty();
+        Optional<PgWalFingerprint> notedEnd =
+                PgWalFingerprint.backupEndsOf(base).stream().findFirst();
+        if (notedEnd.isPresent()) {
+            requireSameHistory(notedEnd);
+        } else if (logs.isPresent() && stored.dryRun()) {
+            // A real restore checks this after unpacking, so as to read the archive only once.
+            PgWalScan baseWal = new PgWalScan(backupStart, Instant.MAX);
+            baseWal.read(
+                    tar().and("--to-stdout", "--wildcards", "pg_wal/" + "[0-9A-F]".repeat(24))
+                            .openOutput(stored.monitor(), base.peek(archiveName)));
+            requireSameHistory(baseWal.backupEnd());
+        }
+    }
+
+    /** The last transaction that {@link #checkWal} has found. */
+    Optional<Instant> lastTransaction() {
+        return logs.flatMap(PgWalScan::lastTransaction);
+    }
+
+    String summary(String subject, Optional<Instant> lastTransaction) throws JobFailed {
+        return RestoreUndoLog.outcomeMessage(stored, false, subject + " in " + folder.path())
                 + until.map(moment -> " as it was before " + moment)
                         .orElse(
                                 hasShippedWal
                                         ? " with all of its stored WAL, which reaches at least to "
                                                 + PitrLogs.endTime(stored)
                                         : "")
-                + logs.flatMap(PgWalScan::lastTransaction)
-                        .map(time -> " (last transaction: " + time + ")")
-                        .orElse("")
+                + lastTransaction.map(time -> " (last transaction: " + time + ")").orElse("")
                 + (hasTablespaces ? ", with its tablespaces in " + tablespaces : "");
     }
 
-    /** Refuses if this machine lacks the folder, the space, the programs or a locale. */
-    void checkPrerequisites() throws IOException {
+    /** The size of the base backup. */
+    long bytes() throws JobFailed {
+        long bytes = base.size(archiveName);
+        for (String oid : tablespaceOids()) {
+            bytes += base.size(oid + ".tar");
+        }
+        return bytes;
+    }
+
+    /** Refuses unless the folders are new, and have the space. */
+    void checkFolders() throws IOException {
         Path dataDisk = requireNewFolder(folder.path());
         Path tablespaceDisk = requireNewFolder(tablespaces);
-        long tablespaceBytes = 0;
-        for (String oid : tablespaceOids()) {
-            tablespaceBytes += base.size(oid + ".tar");
-        }
+        long tablespaceBytes = bytes() - base.size(archiveName);
         boolean isOneDisk =
                 Files.getAttribute(dataDisk, "unix:dev")
                         .equals(Files.getAttribute(tablespaceDisk, "unix:dev"));
@@ -119,8 +134,15 @@ final class PgBaseRestore {
                 base.size(archiveName) + (isOneDisk ? tablespaceBytes : 0),
                 stored.monitor());
         FreeSpaceCheck.require(tablespaceDisk, isOneDisk ? 0 : tablespaceBytes, stored.monitor());
-        Optional<PgVersion> noted =
-                base.note(PgDumpArchive.SERVER_VERSION_KEY).flatMap(PgVersion::find);
+    }
+
+    Optional<PgVersion> notedVersion() {
+        return base.note(PgDumpArchive.SERVER_VERSION_KEY).flatMap(PgVersion::find);
+    }
+
+    /** Refuses if this machine lacks the programs or a locale. */
+    void checkPrograms() throws IOException {
+        Optional<PgVersion> noted = notedVersion();
         if (noted.isPresent()) {
             var _ = PgRecovery.serverProgram(folder.server(), noted.get(), stored.monitor());
         }
@@ -179,17 +201,77 @@ final class PgBaseRestore {
         failures.forEach(stored.monitor()::warn);
     }
 
-    private PgWalScan scanLogs(long backupStart) throws IOException {
+    private PgWalScan begin(PgWalScan scan) {
         stored.monitor().phase("check WAL");
-        PgWalScan scan = new PgWalScan(backupStart, until.orElse(Instant.MAX));
+        if (staysWarm && until.isEmpty()) {
+            scan.followCheckpoints();
+        }
+        return scan;
+    }
+
+    /**
+     * Reads the WAL that a warm copy in the folder lacks. Writes nothing.
+     *
+     * @return empty if the copy is at the end of this base backup, and no WAL follows
+     * @throws JobFailed unless this backup provably continues the copy
+     */
+    Optional<PgWalScan> scanAfter(PgReplayGoal held) throws IOException {
+        if (until.isPresent() && until.get().isBefore(held.notBefore())) {
+            throw new JobFailed("It was past " + until.get());
+        }
+        JobFailed unrelated =
+                new JobFailed(
+                        "This backup does not continue it: it is older, of another history, or lacks WAL in between");
+        PgWalPosition position = held.target().orElseThrow(() -> unrelated);
+        PgWalFingerprint fingerprint = position.fingerprint();
+        if (!hasShippedWal) {
+            if (until.isEmpty() && PgWalFingerprint.backupEndsOf(base).contains(fingerprint)) {
+                return Optional.empty();
+            }
+            throw unrelated;
+        }
+        PgWalScan scan = begin(new PgWalScan(position, until.orElse(Instant.MAX)));
+        try (PgWalExtractor wal = new PgWalExtractor(stored)) {
+            // Another timeline has other names. The parser must begin at the segment's start.
+            Path segment =
+                    folder.walFolder().resolve(wal.range().segmentFileName(fingerprint.from()));
+            if (!Files.exists(segment) || !wal.has(fingerprint.from())) {
+                throw unrelated;
+            }
+            scan.read(
+                    folder.tool("head")
+                            .and(
+                                    "--bytes=" + fingerprint.from() % wal.range().segmentBytes(),
+                                    segment.toString())
+                            .openOutput(stored.monitor(), InputStream.nullInputStream()));
+            wal.scan(scan, fingerprint.from());
+        }
+        if (scan.origin().isEmpty() || scan.fault().isPresent()) {
+            throw unrelated;
+        }
+        return Optional.of(scan);
+    }
+
+    /** Adds the WAL of {@link #scanAfter} to the warm copy, durably. */
+    void appendWal(PgWalScan scan) throws IOException {
+        stored.monitor().phase("restore");
+        try (PgWalExtractor wal = new PgWalExtractor(stored)) {
+            wal.extract(
+                    folder, scan.backupEnd().orElseThrow().to(), scan.target().orElseThrow().end());
+        }
+        createTablespaces(scan.newTablespaces(scan.target()));
+    }
+
+    private PgWalScan scanLogs() throws IOException {
+        PgWalScan scan = begin(new PgWalScan(backupStart, until.orElse(Instant.MAX)));
         if (hasShippedWal) {
             try (PgWalExtractor wal = new PgWalExtractor(stored)) {
-                wal.scan(scan);
+                wal.scan(scan, wal.range().from());
             }
         } else {
-            StoredDump logs = PitrLogs.logsAfter(base);
-            for (String name : logs.names()) {
-                scan.read(logs.peek(name));
+            StoredDump archived = PitrLogs.logsAfter(base);
+            for (String name : archived.names()) {
+                scan.read(archived.peek(name));
             }
         }
         if (scan.backupEnd().isEmpty()) {
@@ -207,14 +289,13 @@ final class PgBaseRestore {
                                                             + "; give that as --until, or omit --until for the newest base backup")
                                             .orElse("Omit --until for the newest base backup")));
         }
-        requireExtension(scan);
-        hasTablespaces |= !recordsBefore(scan.newTablespaces(), scan.target()).isEmpty();
+        requireExtension(scan.needsExtension());
+        hasTablespaces |= !scan.newTablespaces(scan.target()).isEmpty();
         stored.monitor().phase("restore");
         return scan;
     }
 
-    private static void requireSameHistory(
-            Optional<PgWalScan> logs, Optional<PgWalFingerprint> backupEnd) throws JobFailed {
+    private void requireSameHistory(Optional<PgWalFingerprint> backupEnd) throws JobFailed {
         if (logs.isPresent() && !logs.get().backupEnd().equals(backupEnd)) {
             throw divergedHistoryError();
         }
@@ -225,19 +306,12 @@ final class PgBaseRestore {
                 "The WAL of this backup does not continue its base backup: it is of another history of the server, which was restored or reset. Nothing was restored. Omit --until for the newest base backup");
     }
 
-    private void requireExtension(PgWalScan scan) throws JobFailed {
-        if (scan.needsExtension() && output.param(PRELOAD_PARAM).isEmpty()) {
+    void requireExtension(boolean isNeeded) throws JobFailed {
+        if (isNeeded && output.param(PRELOAD_PARAM).isEmpty()) {
             throw new JobFailed(
                     "The WAL has records that only an extension can replay; nothing was restored. Add '?%s:LIBRARY' to the target, with its name from shared_preload_libraries"
                             .formatted(PRELOAD_PARAM));
         }
-    }
-
-    private static List<PgWalRecord> recordsBefore(
-            List<PgWalRecord> records, Optional<PgWalRecord> target) {
-        return records.stream()
-                .filter(record -> target.isEmpty() || record.start() < target.get().start())
-                .toList();
     }
 
     private List<String> tablespaceOids() {
@@ -252,12 +326,42 @@ final class PgBaseRestore {
         return folder.tool("tar").and("--extract", "--ignore-zeros", "--file=-");
     }
 
-    private void unpack(RestoreUndoLog undo) throws IOException {
+    /**
+     * Writes the base backup and the WAL of {@link #checkWal}, behind a {@link PgStartGuard}.
+     *
+     * @param token for the guard
+     */
+    PgReplayGoal unpack(String token, RestoreUndoLog undo) throws IOException {
+        unpackBase(token, undo);
+        PgWalScan baseWal = new PgWalScan(backupStart, Instant.MAX);
+        baseWal.read(folder.readWal());
+        requireSameHistory(baseWal.backupEnd());
+        requireExtension(baseWal.needsExtension());
+        PgReplayGoal goal =
+                new PgReplayGoal(
+                        staysWarm ? baseWal.origin() : Optional.empty(),
+                        folder.readControlData(folder.version()).limits().max(baseWal.limits()),
+                        baseWal.needsExtension(),
+                        Optional.empty(),
+                        base.note(PitrLogs.END_TIME_KEY).isPresent()
+                                ? PitrLogs.endTime(base)
+                                : Instant.now());
+        if (logs.isPresent()) {
+            goal = goal.extendedBy(logs.get(), PitrLogs.endTime(stored));
+            extractLogs(goal.target().orElseThrow().end());
+        }
+        createTablespaces(logs.orElse(baseWal).newTablespaces(goal.target()));
+        return goal;
+    }
+
+    private void unpackBase(String token, RestoreUndoLog undo) throws IOException {
         createUndoably(folder.path(), undo);
+        new PgStartGuard(folder).place(token);
         if (!tablespaces.normalize().startsWith(folder.path().normalize())) {
             createUndoably(tablespaces, undo);
         }
-        base.pipeTo(archiveName, tar().and("--directory=" + folder.path()));
+        base.pipeTo(
+                archiveName, tar().and("--directory=" + folder.path(), PgStartGuard.TAR_OPTION));
         // With this file, the server would link the original's tablespaces.
         folder.run("rm", "--force", folder.path().resolve("tablespace_map"));
         for (String oid : tablespaceOids()) {
@@ -284,43 +388,84 @@ final class PgBaseRestore {
         return location;
     }
 
-    /** @return the part of the outcome message about the configuration and how to start the server */
-    private String recover(PgWalScan baseWal, Optional<PgWalScan> logs, RestoreUndoLog undo)
-            throws IOException {
-        Optional<PgWalRecord> target = logs.flatMap(PgWalScan::target);
-        if (target.isPresent()) {
-            extractLogs(target.get().end());
+    /** CREATE TABLESPACE names the original's folder, so it is done here and not replayed. */
+    private void createTablespaces(List<PgWalRecord> records) throws IOException {
+        for (PgWalRecord record : records) {
+            PgVersion version = folder.version();
+            PgDataFolder.Control control = folder.readControlData(version);
+            folder.disableRecord(record, control.segmentBytes());
+            Path location = linkTablespace(record.tablespace());
+            long catalog = control.number("Catalog version number");
+            folder.createFolder(location.resolve("PG_" + version + "_" + catalog));
+            folder.run(
+                    "sync",
+                    location,
+                    tablespaces,
+                    folder.path().resolve("pg_tblspc"),
+                    folder.path());
         }
-        PgVersion version = folder.version();
-        PgRecovery recovery = new PgRecovery(folder, version);
-        PgDataFolder.Control control = folder.readControlData(version);
-        PgServerLimits limits = control.limits();
-        for (PgWalScan scan : Stream.concat(Stream.of(baseWal), logs.stream()).toList()) {
-            limits = limits.max(scan.limits());
-            // CREATE TABLESPACE names the original's folder, so it is done here and not replayed.
-            for (PgWalRecord record : recordsBefore(scan.newTablespaces(), target)) {
-                folder.disableRecord(record, control.segmentBytes());
-                Path location = linkTablespace(record.tablespace());
-                long catalog = control.number("Catalog version number");
-                folder.createFolder(location.resolve("PG_" + version + "_" + catalog));
+    }
+
+    private PgRecovery recovery(PgReplayGoal goal) throws IOException {
+        if (recovery == null) {
+            recovery = new PgRecovery(folder, goal.limits(), output.param(PRELOAD_PARAM));
+        }
+        return recovery;
+    }
+
+    /** Replays the folder's WAL, and ends the recovery unless the folder stays warm. */
+    void replay(PgReplayGoal goal) throws IOException {
+        stored.monitor().phase("replay WAL");
+        try (RestoreUndoLog undo = new RestoreUndoLog(stored)) {
+            if (staysWarm) {
+                recovery(goal).follow(goal.target(), undo);
+            } else {
+                recovery(goal).promote(goal.target(), undo);
             }
         }
-        List<String> required = PgRecovery.requiredSettings(limits, control.segmentBytes());
-        stored.monitor().phase("replay WAL");
+    }
+
+    void openDatabases(PgReplayGoal goal) throws IOException {
+        stored.monitor().phase("open databases");
         refuseUnlessSkipped(
-                recovery.run(target, required, output.param(PRELOAD_PARAM), undo),
-                logs.isPresent()
+                recovery(goal).openDatabases(),
+                hasShippedWal || until.isPresent()
                         ? "If it was being dropped, choose an earlier moment"
                         : "Choose another backup");
-        String configured = PgRestoredConfig.write(folder, base, required);
-        PgRestoredConfig.check(folder, PgProgramLocator.best(folder.server(), "postgres", version));
+    }
+
+    /** Makes all that {@link #unpack} has written durable. */
+    void syncAll() throws IOException {
+        folder.run(
+                "sync",
+                "--file-system",
+                folder.path(),
+                hasTablespaces ? tablespaces : folder.path());
+    }
+
+    /** Says whether the folder has unlogged tables. That walks all of it. */
+    String unloggedTablesNote() throws IOException {
         Path tables = folder.path().resolve("base");
         Path links = folder.path().resolve("pg_tblspc");
-        boolean hasUnlogged =
-                !folder.run("find", "-L", tables, links, "-name", "*_init", "-print", "-quit")
-                        .isEmpty();
-        return (hasUnlogged ? ". Its unlogged tables are empty: no base backup has their rows" : "")
-                + (hasTablespaces
+        return folder.run("find", "-L", tables, links, "-name", "*_init", "-print", "-quit")
+                        .isEmpty()
+                ? ""
+                : ". Its unlogged tables are empty: no base backup has their rows";
+    }
+
+    /**
+     * Makes the promoted folder ready to be started.
+     *
+     * @param port for a configuration that has to be generated
+     * @return the part of the outcome message about the configuration and how to start the server
+     */
+    String configure(PgReplayGoal goal, String port) throws IOException {
+        PgVersion version = folder.version();
+        String configured =
+                PgRestoredConfig.write(folder, base, port, recovery(goal).requiredSettings());
+        PgRestoredConfig.check(folder, PgProgramLocator.best(folder.server(), "postgres", version));
+        hasTablespaces |= !folder.tablespaceLinks().isEmpty();
+        return (hasTablespaces
                         ? ". If you move the tablespaces, also with the data folder, correct the links in pg_tblspc"
                         : "")
                 + configured
@@ -333,12 +478,12 @@ final class PgBaseRestore {
     private void extractLogs(long endLsn) throws IOException {
         if (hasShippedWal) {
             try (PgWalExtractor wal = new PgWalExtractor(stored)) {
-                wal.extract(folder, endLsn);
+                wal.extract(folder, wal.range().from(), endLsn);
             }
         } else {
-            StoredDump logs = PitrLogs.logsAfter(base);
-            for (String name : logs.names()) {
-                logs.pipeTo(name, folder.writer(folder.walFolder().resolve(name)));
+            StoredDump archived = PitrLogs.logsAfter(base);
+            for (String name : archived.names()) {
+                archived.pipeTo(name, folder.writer(folder.walFolder().resolve(name)));
             }
         }
     }

@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -103,6 +104,16 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
         return segments;
     }
 
+    List<Path> tablespaceLinks() throws IOException {
+        Path links = path.resolve("pg_tblspc");
+        if (!Files.isDirectory(links)) {
+            return List.of();
+        }
+        try (Stream<Path> entries = Files.list(links)) {
+            return entries.filter(Files::isSymbolicLink).toList();
+        }
+    }
+
     /** Returns all {@link #segments} concatenated. */
     InputStream readWal() throws IOException {
         String files =
@@ -121,7 +132,7 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
         String segment = Objects.requireNonNull(segments().get(number));
         writer(walFolder().resolve(segment))
                 .and(
-                        "conv=notrunc",
+                        "conv=notrunc,fsync",
                         "oflag=seek_bytes",
                         "seek=" + record.kindPosition() % segmentBytes)
                 .run(monitor, new ByteArrayInputStream(record.asNoOp()));

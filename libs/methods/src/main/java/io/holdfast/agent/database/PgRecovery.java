@@ -16,7 +16,13 @@ import java.util.stream.Stream;
 
 /** Lets a private server replay the WAL of a restored data folder, stops it, and checks the result. */
 final class PgRecovery {
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+    /** While this file exists, the folder is in recovery. From version 12 on. */
+    static final String SIGNAL_FILE = "recovery.signal";
+
+    /** Tells the private server from others, by its command line. */
+    static final String MARK = "cluster_name=holdfast-replay";
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
     private static final int DEFAULT_MIN_WAL_MEGABYTES = 80;
     private static final int DEFAULT_MAX_WAL_MEGABYTES = 1024;
 
@@ -26,6 +32,7 @@ final class PgRecovery {
     /** Keeps the temporary server off the network and disables its background work. */
     private static final List<String> ISOLATION_SETTINGS =
             List.of(
+                    MARK,
                     "config_file=/dev/null",
                     "ident_file=/dev/null",
                     "listen_addresses=",
@@ -42,12 +49,19 @@ final class PgRecovery {
     private final PgVersion version;
     private final JobMonitor monitor;
     private final ExternalProgram postgres;
+    private final List<String> requiredSettings;
+    private final Optional<String> preload;
 
-    PgRecovery(PgDataFolder folder, PgVersion version) throws IOException {
+    /** @param preload the library of an extension that the replay needs */
+    PgRecovery(PgDataFolder folder, PgServerLimits limits, Optional<String> preload)
+            throws IOException {
         this.folder = folder;
-        this.version = version;
+        this.version = folder.version();
         this.monitor = folder.monitor();
         this.postgres = serverProgram(folder.server(), version, monitor);
+        this.requiredSettings =
+                requiredSettings(limits, folder.readControlData(version).segmentBytes());
+        this.preload = preload;
     }
 
     /** The server program. Only the major version that wrote a data folder can open it. */
@@ -70,8 +84,12 @@ final class PgRecovery {
                         .formatted(version, server.file(), found));
     }
 
-    /** The settings beyond the defaults that any server of such a folder needs, as {@code name=value}. */
-    static List<String> requiredSettings(PgServerLimits limits, long segmentBytes) {
+    /** The settings beyond the defaults that any server of this folder needs, as {@code name=value}. */
+    List<String> requiredSettings() {
+        return requiredSettings;
+    }
+
+    private static List<String> requiredSettings(PgServerLimits limits, long segmentBytes) {
         List<String> settings = new ArrayList<>(limits.settings());
         long twoSegments = 2 * segmentBytes >> 20;
         if (twoSegments > DEFAULT_MIN_WAL_MEGABYTES) {
@@ -83,19 +101,7 @@ final class PgRecovery {
         return settings;
     }
 
-    /**
-     * Recovers the folder.
-     *
-     * @param target the last record to replay; empty for all WAL of a base backup
-     * @param preload the library of an extension that the replay needs
-     * @return a message for each database that does not open
-     */
-    List<String> run(
-            Optional<PgWalRecord> target,
-            List<String> requiredSettings,
-            Optional<String> preload,
-            RestoreUndoLog undo)
-            throws IOException {
+    private List<String> commonSettings() {
         List<String> settings = new ArrayList<>(ISOLATION_SETTINGS);
         settings.addAll(requiredSettings);
         settings.add("data_directory=" + folder.path());
@@ -110,13 +116,59 @@ final class PgRecovery {
         }
         preload.ifPresent(library -> settings.add("shared_preload_libraries=" + library));
 
-        // A server always reads this file. It may hold recovery targets, commands and paths.
-        Path automatic = folder.path().resolve("postgresql.auto.conf");
-        boolean hasAutomatic = Files.exists(automatic);
-        if (hasAutomatic) {
-            folder.run("mv", automatic, automatic + ".holdfast");
+        return settings;
+    }
+
+    /**
+     * Replays the WAL, and leaves the folder in recovery. From version 13 on, a server fails if the WAL ends before the target.
+     *
+     * @param target the last record to replay; empty for a standby's backup, whose WAL has no record at which to stop
+     */
+    void follow(Optional<PgWalPosition> target, RestoreUndoLog undo) throws IOException {
+        if (target.isEmpty()) {
+            folder.write(signalFile(), "");
+            return;
         }
-        replay(target, settings, undo);
+        List<String> recovery =
+                List.of(
+                        "recovery_target_action=shutdown",
+                        targetSetting(target.get()),
+                        "wal_recycle=off");
+        try (RunningProgram running = start(recovery, createSocketFolder(undo))) {
+            while (running.isAlive()) {
+                PitrLogs.sleep(POLL_INTERVAL, monitor);
+            }
+            running.finish();
+        }
+    }
+
+    private static String targetSetting(PgWalPosition target) {
+        return "recovery_target_lsn=" + PgWalRange.formatLsn(target.start());
+    }
+
+    /**
+     * Replays the WAL, and ends the recovery on a new timeline.
+     *
+     * @param target the last record to replay; empty for all WAL of a base backup
+     */
+    void promote(Optional<PgWalPosition> target, RestoreUndoLog undo) throws IOException {
+        List<String> recovery = new ArrayList<>(List.of("recovery_target_action=promote"));
+        target.map(PgRecovery::targetSetting).ifPresent(recovery::add);
+        String socketFolder = createSocketFolder(undo);
+        try (RunningProgram running = start(recovery, socketFolder)) {
+            while (Files.exists(signalFile()) || !acceptsConnections(socketFolder)) {
+                if (!running.isAlive()) {
+                    running.finish();
+                    throw new JobFailed(
+                            "The server has stopped before it had recovered; the job's log says why");
+                }
+                PitrLogs.sleep(POLL_INTERVAL, monitor);
+            }
+            PgProgramLocator.best(folder.server(), "pg_ctl", version)
+                    .and("stop", "--mode=fast", "-W", "-D", folder.path().toString())
+                    .runForText(monitor, "");
+            running.finish();
+        }
         long timeline = folder.readControlData(version).number("Latest checkpoint's TimeLineID");
         if (target.isPresent()) {
             requireReached(target.get(), timeline);
@@ -133,23 +185,21 @@ final class PgRecovery {
                 "-name",
                 "%08X*".formatted(timeline),
                 "-delete");
+    }
 
-        monitor.phase("open databases");
+    /** Returns a message for each database of the promoted folder that does not open. */
+    List<String> openDatabases() throws IOException {
         List<String> single =
                 new ArrayList<>(List.of(postgres.executable().toString(), "--single"));
+        List<String> settings = commonSettings();
         settings.addAll(
                 List.of(
-                        "fsync=off",
                         "exit_on_error=on",
                         "log_min_messages=fatal",
                         "log_line_prefix=",
                         "search_path=pg_catalog"));
         single.addAll(arguments(settings));
-        List<String> failures = new PgDatabaseCheck(folder, single).failures();
-        if (hasAutomatic) {
-            folder.run("mv", automatic + ".holdfast", automatic);
-        }
-        return failures;
+        return new PgDatabaseCheck(folder, single).failures();
     }
 
     private List<String> arguments(List<String> settings) {
@@ -160,7 +210,7 @@ final class PgRecovery {
     }
 
     /** The new timeline's history file records where the replay ended. */
-    private void requireReached(PgWalRecord target, long timeline) throws IOException {
+    private void requireReached(PgWalPosition target, long timeline) throws IOException {
         Path history = folder.walFolder().resolve(PgWalRange.historyFile(timeline));
         long reached =
                 HISTORY_LINE
@@ -177,25 +227,29 @@ final class PgRecovery {
         }
     }
 
-    private void replay(Optional<PgWalRecord> target, List<String> common, RestoreUndoLog undo)
-            throws IOException {
-        // Not in the data folder, whose path may be too long for a socket.
+    /** Not in the data folder, whose path may be too long for a socket. */
+    private String createSocketFolder(RestoreUndoLog undo) throws IOException {
         String socketFolder = folder.run("mktemp", "--directory");
         undo.onClose(
                 "Folder " + socketFolder,
                 uncancellable ->
                         folder.withMonitor(uncancellable).run("rm", "--recursive", socketFolder));
+        return socketFolder;
+    }
+
+    /** The server removes this file when it has recovered. Before 12, it holds the target. */
+    private Path signalFile() {
+        return folder.path().resolve(version.atLeast(12) ? SIGNAL_FILE : "recovery.conf");
+    }
+
+    private RunningProgram start(List<String> targetSettings, String socketFolder)
+            throws IOException {
         Path access = Path.of(socketFolder, "pg_hba.conf");
         folder.write(access, "local all all peer\n");
-        List<String> settings = new ArrayList<>(common);
+        List<String> settings = commonSettings();
         settings.addAll(List.of("hba_file=" + access, "unix_socket_directories=" + socketFolder));
-        List<String> recovery =
-                new ArrayList<>(List.of("restore_command=false", "recovery_target_action=promote"));
-        target.ifPresent(record ->
-                recovery.add("recovery_target_lsn=" + PgWalRange.formatLsn(record.start())));
-        // The server removes this file when it has recovered. Before 12, it holds the target.
-        Path signal =
-                folder.path().resolve(version.atLeast(12) ? "recovery.signal" : "recovery.conf");
+        List<String> recovery = new ArrayList<>(targetSettings);
+        recovery.add("restore_command=false");
         StringBuilder content = new StringBuilder();
         if (version.atLeast(12)) {
             settings.addAll(recovery);
@@ -203,22 +257,9 @@ final class PgRecovery {
         } else {
             recovery.forEach(setting -> content.append(setting.replace("=", "='")).append("'\n"));
         }
-        folder.write(signal, content.toString());
+        folder.write(signalFile(), content.toString());
         folder.run("rm", "--force", folder.path().resolve("standby.signal"));
-        try (RunningProgram running = postgres.and(arguments(settings)).start(monitor)) {
-            while (Files.exists(signal) || !acceptsConnections(socketFolder)) {
-                if (!running.isAlive()) {
-                    running.finish();
-                    throw new JobFailed(
-                            "The server has stopped before it had recovered; the job's log says why");
-                }
-                PitrLogs.sleep(POLL_INTERVAL, monitor);
-            }
-            PgProgramLocator.best(folder.server(), "pg_ctl", version)
-                    .and("stop", "--mode=fast", "-W", "-D", folder.path().toString())
-                    .runForText(monitor, "");
-            running.finish();
-        }
+        return postgres.and(arguments(settings)).start(monitor);
     }
 
     private boolean acceptsConnections(String socketFolder) throws IOException {

@@ -15,8 +15,8 @@ final class PgRestoredConfig {
     /** Where the files of {@link PgExternalConfigFiles} go. No server reads them there: they name the original's data folder, port and archive. */
     private static final String ORIGINAL_CONFIG_FOLDER = "original-config";
 
-    /** The port in a generated configuration. Not the default, where clients expect the original server. */
-    private static final int SPARE_PORT = 15432;
+    /** The port in the generated configuration of a copy in a new folder. Not the default, where clients expect the original server. */
+    static final String SPARE_PORT = "15432";
 
     /** The setting that names the restore. A later base backup reports it, which shows that the server has the restored data. */
     private static final String RESTORED_BY_SETTING = "holdfast.restored_by";
@@ -34,12 +34,25 @@ final class PgRestoredConfig {
     }
 
     /**
+     * Writes the files durably, and then lets the server be started.
+     *
      * @param requiredSettings the settings that the data needs
      * @return a suffix for the outcome message
      */
-    static String write(PgDataFolder folder, StoredDump base, List<String> requiredSettings)
+    static String write(
+            PgDataFolder folder, StoredDump base, String port, List<String> requiredSettings)
             throws IOException {
-        List<String> settings = new ArrayList<>(List.of("port = " + SPARE_PORT));
+        String summary = addFiles(folder, base, port, requiredSettings);
+        folder.run("sync", folder.walFolder(), folder.path());
+        new PgStartGuard(folder).lift(RESTORED_BY_SETTING + " = '" + base.job() + "'");
+        folder.run("sync", folder.path());
+        return summary;
+    }
+
+    private static String addFiles(
+            PgDataFolder folder, StoredDump base, String port, List<String> requiredSettings)
+            throws IOException {
+        List<String> settings = new ArrayList<>(List.of("port = " + port));
         requiredSettings.forEach(setting -> settings.add(setting.replace("=", " = ")));
         String summary = "";
         if (writeIfAbsent(folder, "postgresql.conf", String.join("\n", settings) + "\n")) {
@@ -50,13 +63,6 @@ final class PgRestoredConfig {
             summary += ". Its pg_hba.conf is new, and lets in local users only";
         }
         writeIfAbsent(folder, "pg_ident.conf", "");
-        folder.run(
-                "sh",
-                "-c",
-                "umask 077; printf '\\n%s\\n' \"$1\" >>\"$2\"",
-                "sh",
-                RESTORED_BY_SETTING + " = '" + base.job() + "'",
-                folder.path().resolve("postgresql.auto.conf"));
         List<String> names = PgExternalConfigFiles.storedFileNames(base);
         if (names.isEmpty()) {
             if (!summary.isEmpty()) {
@@ -70,8 +76,10 @@ final class PgRestoredConfig {
         folder.createFolder(aside);
         for (String name : names) {
             base.pipeTo(
-                    PgExternalConfigFiles.STREAM_PREFIX + name, folder.writer(aside.resolve(name)));
+                    PgExternalConfigFiles.STREAM_PREFIX + name,
+                    folder.writer(aside.resolve(name)).and("conv=fsync"));
         }
+        folder.run("sync", aside);
         return summary
                 + ". The original's %s are in %s, and not in use: copy what you need, but not data_directory or other paths of the original"
                         .formatted(String.join(", ", names), aside);
@@ -102,7 +110,9 @@ final class PgRestoredConfig {
             throws IOException {
         boolean missing = !Files.exists(folder.path().resolve(name));
         if (missing) {
-            folder.write(folder.path().resolve(name), content);
+            folder.writer(folder.path().resolve(name))
+                    .and("conv=fsync")
+                    .runForText(folder.monitor(), content);
         }
         return missing;
     }

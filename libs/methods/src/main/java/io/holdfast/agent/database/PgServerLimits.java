@@ -11,6 +11,26 @@ record PgServerLimits(
         boolean commitTimestamps) {
     static final PgServerLimits DEFAULTS = new PgServerLimits(100, 0, 64, false);
 
+    /** The reverse of {@link #text}. */
+    static PgServerLimits parse(String text) {
+        String[] fields = text.split(",", -1);
+        return new PgServerLimits(
+                Integer.parseInt(fields[0]),
+                Integer.parseInt(fields[1]),
+                Integer.parseInt(fields[2]),
+                Boolean.parseBoolean(fields[3]));
+    }
+
+    String text() {
+        return connections
+                + ","
+                + preparedTransactions
+                + ","
+                + locksPerTransaction
+                + ","
+                + commitTimestamps;
+    }
+
     PgServerLimits max(PgServerLimits other) {
         return new PgServerLimits(
                 Math.max(connections, other.connections),

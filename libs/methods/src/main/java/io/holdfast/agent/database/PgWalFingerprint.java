@@ -34,7 +34,7 @@ record PgWalFingerprint(long from, long to, String digest) {
                 .toList();
     }
 
-    private static Optional<PgWalFingerprint> parse(String text) {
+    static Optional<PgWalFingerprint> parse(String text) {
         return Optional.of(TEXT_PATTERN.matcher(text))
                 .filter(Matcher::matches)
                 .map(parts ->

@@ -53,7 +53,7 @@ record PgWalMethod(String version, Path home) implements StreamMethod {
     @Override
     public Loader load(Identifier output) {
         throw RpcErrors.refused(
-                "Refused output " + output + ": WAL is restored with its server, into a new folder",
-                "Name one, as in: --target pgbase:///var/lib/postgresql/restored");
+                "Refused output " + output + ": WAL is restored with its server",
+                "Name it or a new folder, as in: --target pgbase:///var/lib/postgresql/restored");
     }
 }

@@ -81,6 +81,11 @@ final class PgWalRecord {
         return kindOf(bytes);
     }
 
+    /** Whether this is the checkpoint of a running server. A replay that starts from one reads it again, unlike that of a shutdown. */
+    boolean isOnlineCheckpoint() {
+        return kind() == Kind.CHECKPOINT && (bytes[KIND_OFFSET] & 0xf0) != 0;
+    }
+
     long start() {
         return start;
     }

@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -19,20 +20,51 @@ final class PgWalScan {
     private static final Pattern LABEL_PATTERN =
             Pattern.compile("START WAL LOCATION: (" + PgWalRange.LSN_REGEX + ")");
 
-    private final long backupStart;
+    /** Recognises the record from which on a replay may stop. */
+    private final BiPredicate<PgWalRecord, PgWalFingerprint> isOrigin;
+
+    private final long firstLsn;
     private final Instant until;
     private final PgWalParser parser = new PgWalParser(this::accept);
     private final List<PgWalRecord> newTablespaces = new ArrayList<>();
-    private Optional<PgWalFingerprint> backupEnd = Optional.empty();
-    private Optional<PgWalRecord> target = Optional.empty();
+    private Optional<PgWalPosition> origin = Optional.empty();
+    private Optional<PgWalPosition> target = Optional.empty();
+    private Optional<Instant> lastTransaction = Optional.empty();
+    private Instant newestTime = Instant.MIN;
     private Optional<String> fault = Optional.empty();
     private PgServerLimits limits = PgServerLimits.DEFAULTS;
     private boolean needsExtension;
+    private boolean followsCheckpoints;
+    private boolean endsAtCheckpoint;
     private boolean passedTargetTime;
 
     PgWalScan(long backupStart, Instant until) {
-        this.backupStart = backupStart;
+        this(
+                backupStart,
+                until,
+                (record, _) ->
+                        record.kind() == PgWalRecord.Kind.BACKUP_END
+                                && record.backupStart() == backupStart);
+    }
+
+    /** A scan of the WAL after a record that was replayed earlier. */
+    PgWalScan(PgWalPosition replayed, Instant until) {
+        this(
+                replayed.start(),
+                until,
+                (_, fingerprint) -> fingerprint.equals(replayed.fingerprint()));
+    }
+
+    private PgWalScan(
+            long firstLsn, Instant until, BiPredicate<PgWalRecord, PgWalFingerprint> isOrigin) {
+        this.firstLsn = firstLsn;
         this.until = until;
+        this.isOrigin = isOrigin;
+    }
+
+    /** Lets a checkpoint be the target, too. A stopped replay starts again at the last checkpoint that it has passed. */
+    void followCheckpoints() {
+        followsCheckpoints = true;
     }
 
     /** The position at which a base backup begins, from the first bytes of its archive. */
@@ -64,46 +96,70 @@ final class PgWalScan {
     }
 
     private void accept(PgWalRecord record) {
-        if (passedTargetTime || record.start() < backupStart) {
+        if (passedTargetTime || record.start() < firstLsn) {
+            return;
+        }
+        if (origin.isEmpty() && isOrigin.test(record, parser.fingerprint())) {
+            advanceTo(record);
+            origin = target;
             return;
         }
         switch (record.kind()) {
-            case BACKUP_END -> {
-                if (record.backupStart() == backupStart) {
-                    backupEnd = Optional.of(parser.fingerprint());
-                    target = Optional.of(record);
+            case TRANSACTION_END, PREPARE -> {
+                passedTargetTime = origin.isPresent() && !record.time().isBefore(until);
+                if (origin.isPresent() && !passedTargetTime) {
+                    advanceTo(record);
+                    lastTransaction = Optional.of(record.time());
+                    newestTime = record.time().isAfter(newestTime) ? record.time() : newestTime;
                 }
             }
-            case TRANSACTION_END, PREPARE -> {
-                if (backupEnd.isPresent()) {
-                    passedTargetTime = !record.time().isBefore(until);
-                    target = passedTargetTime ? target : Optional.of(record);
+            case CHECKPOINT -> {
+                if (origin.isPresent() && followsCheckpoints && record.isOnlineCheckpoint()) {
+                    advanceTo(record);
                 }
             }
             case TABLESPACE_CREATE -> newTablespaces.add(record);
             case PARAMETER_CHANGE -> limits = limits.max(record.limits());
             case EXTENSION -> needsExtension = true;
-            case CHECKPOINT, SWITCH, OTHER -> {}
+            case BACKUP_END, SWITCH, OTHER -> {}
         }
     }
 
-    /** Returns the WAL fingerprint at the base backup's end; empty if the WAL lacks that end, as a standby's does. */
+    private void advanceTo(PgWalRecord record) {
+        target = Optional.of(new PgWalPosition(record.start(), record.end(), parser.fingerprint()));
+        endsAtCheckpoint = origin.isPresent() && record.kind() == PgWalRecord.Kind.CHECKPOINT;
+    }
+
+    /** Returns the base backup's end, or the record that was replayed earlier; empty if the WAL lacks it, as a standby's does. */
+    Optional<PgWalPosition> origin() {
+        return origin;
+    }
+
+    /** Returns the WAL fingerprint at the {@link #origin}. */
     Optional<PgWalFingerprint> backupEnd() {
-        return backupEnd;
+        return origin.map(PgWalPosition::fingerprint);
     }
 
     /**
-     * The last record to replay: the last end of a transaction before the moment, or else the end of the base backup. PostgreSQL's own
+     * The last record to replay: the last end of a transaction before the moment, or else the {@link #origin}. PostgreSQL's own
      * time target goes on until the next commit, and DROP DATABASE destroys its database before it commits.
      */
-    Optional<PgWalRecord> target() {
+    Optional<PgWalPosition> target() {
         return target;
     }
 
-    /** The time of the {@link #target}, if that is a transaction. */
+    boolean endsAtCheckpoint() {
+        return endsAtCheckpoint;
+    }
+
+    /** The time of the last transaction between origin and target. */
     Optional<Instant> lastTransaction() {
-        return target.filter(record -> record.kind() != PgWalRecord.Kind.BACKUP_END)
-                .map(PgWalRecord::time);
+        return lastTransaction;
+    }
+
+    /** The latest time of those transactions. Times of commit do not always rise. */
+    Instant newestTime() {
+        return newestTime;
     }
 
     /** Describes any invalid WAL found before the target time. */
@@ -111,8 +167,11 @@ final class PgWalScan {
         return fault;
     }
 
-    List<PgWalRecord> newTablespaces() {
-        return newTablespaces;
+    /** The records that create a tablespace before a target; all of them without one. */
+    List<PgWalRecord> newTablespaces(Optional<PgWalPosition> before) {
+        return newTablespaces.stream()
+                .filter(record -> before.isEmpty() || record.start() < before.get().start())
+                .toList();
     }
 
     PgServerLimits limits() {

@@ -1,5 +1,6 @@
 package io.holdfast.agent.database;
 
+import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.ExternalProgram;
@@ -11,13 +12,19 @@ import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** Starts an empty server in a {@link ScratchSandbox}, for a dump of one of the built-in methods. It ends with the sandbox. */
 final class ScratchServerLauncher {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final int MAX_START_POLLS = 1200;
+
+    /** The parameters of a tested target that say what to load, and not where. */
+    private static final Parameters LOAD_PARAMS =
+            new Parameters(
+                    List.of(RestoreUndoLog.SKIP_FAILED),
+                    List.of(PitrLogs.UNTIL_PARAM, PgBaseRestore.PRELOAD_PARAM));
 
     private ScratchServerLauncher() {}
 
@@ -30,18 +37,23 @@ final class ScratchServerLauncher {
     static Loader start(ScratchSandbox sandbox, Source source, StoredDump dump) throws IOException {
         return switch (source.method()) {
             case "postgres" -> startPostgres(sandbox, source, dump);
-            case "pgbase", "pgwal" -> pgBaseLoader(sandbox, dump);
+            case "pgbase", "pgwal" -> pgBaseLoader(sandbox, source, dump);
             case "sqlite" -> sqliteLoader(sandbox, dump);
             default -> startMariaDb(sandbox, source, dump);
         };
     }
 
-    private static Identifier target(String location, boolean skipFailed) {
-        return new Identifier(
-                Endpoint.of("localhost", 1),
-                "WRITE",
-                skipFailed ? List.of(Identifier.positional(RestoreUndoLog.SKIP_FAILED)) : List.of(),
-                location);
+    private static Identifier target(Source source, String location, boolean skipFailed) {
+        List<Identifier.Param> params = new ArrayList<>();
+        for (Identifier.Param param : source.params()) {
+            if (LOAD_PARAMS.takes(param)) {
+                params.add(param);
+            }
+        }
+        if (skipFailed) {
+            params.add(Identifier.positional(RestoreUndoLog.SKIP_FAILED));
+        }
+        return new Identifier(Endpoint.of("localhost", 1), "WRITE", params, location);
     }
 
     private static PgVersion dumpedVersion(StoredDump dump) throws JobFailed {
@@ -80,17 +92,20 @@ final class ScratchServerLauncher {
                 postgres.and("-D", data, "-F", "-h", "", "-k", "/tmp", "--autovacuum=off"),
                 monitor,
                 _ -> PgClientRunner.connect(server, monitor, List.of(PgClientRunner.KIND)));
-        return skipFailed -> PostgresMethod.load(server, target(source.what(), skipFailed), dump);
+        return skipFailed ->
+                PostgresMethod.load(server, target(source, source.what(), skipFailed), dump);
     }
 
-    private static Loader pgBaseLoader(ScratchSandbox sandbox, StoredDump dump) throws IOException {
+    private static Loader pgBaseLoader(ScratchSandbox sandbox, Source source, StoredDump dump)
+            throws IOException {
         var _ = PgRecovery.serverProgram(sandbox.server(), dumpedVersion(dump), dump.monitor());
+        Path data = sandbox.workFolder().resolve("data");
         PgBaseRestore restore =
                 new PgBaseRestore(
-                        sandbox.server(),
-                        target(sandbox.workFolder().resolve("data").toString(), false),
-                        dump);
-        restore.checkPrerequisites(); // a missing prerequisite is not the backup's fault
+                        sandbox.server(), target(source, data.toString(), false), dump, data);
+        // A missing prerequisite is not the backup's fault.
+        restore.checkFolders();
+        restore.checkPrograms();
         return _ -> restore.run();
     }
 
@@ -138,8 +153,8 @@ final class ScratchServerLauncher {
                         : source.what();
         return skipFailed -> {
             try (RestoreUndoLog restore = new RestoreUndoLog(dump)) {
-                new MariaDbRestore(client, target(database, skipFailed), dump, restore)
-                        .run(Optional.empty());
+                Identifier target = target(source, database, skipFailed);
+                new MariaDbRestore(client, target, dump, restore).run(PitrLogs.targetTime(target));
             }
         };
     }
