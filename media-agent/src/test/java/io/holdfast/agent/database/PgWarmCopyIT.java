@@ -148,6 +148,8 @@ class PgWarmCopyIT extends WalServers {
             insert(server, 1);
             Backup third = wal(server, newerBase, second).complete();
             complete(client.restore(third, standIn.target(""), order -> order.setDryRun(true)));
+            assertThat(complete(client.restore(third, standIn.target(",test"))).getMessage())
+                    .contains("was loaded");
             assertThat(standIn.listing()).isEqualTo(before);
             assertThat(standIn.warm(third).getMessage()).contains(ONLY_WAL);
             assertThat(standIn.state().orElseThrow().complete()).isTrue();

@@ -2,12 +2,16 @@ package io.holdfast.agent.database;
 
 import static io.holdfast.agent.database.ClientMachine.complete;
 import static io.holdfast.agent.database.ClientMachine.failed;
+import static io.holdfast.agent.database.ClientMachine.overwrite;
 import static io.holdfast.agent.database.PostgresVersionsIT.warnings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.service.AgentFixture;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -50,7 +54,58 @@ class ScratchServerIT extends DatabaseServers {
                     "pgbase://" + server.name,
                     "mariadb://shop",
                     "sqlite://" + client.dir + "/notes.db");
+            Backup shop = client.backup("mariadb://shop").complete();
+            maria("shop", "DROP VIEW w");
+            assertThat(complete(client.restore(shop, "mariadb://shop?test")).getMessage())
+                    .contains("was loaded");
+            assertThat(maria("shop", "SHOW TABLES").lines()).doesNotContain("w");
             assertThat(client.sh("ls")).doesNotContain("holdfast-scratch");
+        }
+    }
+
+    @Test
+    void theFlagTestLoadsATargetsBackupAndLeavesTheTargetAlone() throws Exception {
+        client.sh("sqlite3 tested.db 'CREATE TABLE t AS SELECT 1'");
+        try (var server = PgTestServer.create(client, PgTestServer.DEBIAN)) {
+            server.sql("postgres", "CREATE TABLE t AS SELECT 1");
+            Map<String, Backup> backups = new HashMap<>();
+            for (String source :
+                    List.of(
+                            server.source("postgres"),
+                            "pgbase://" + server.name,
+                            "sqlite://" + client.dir + "/tested.db")) {
+                backups.put(
+                        source + (source.contains("?") ? ",test" : "?test"),
+                        client.backup(source).complete());
+            }
+            server.sql("postgres", "UPDATE t SET \"?column?\" = 2");
+            client.sh("sqlite3 tested.db 'DELETE FROM t'");
+
+            backups.forEach((target, backup) ->
+                    assertThat(
+                                    complete(
+                                                    client.restore(
+                                                            backup,
+                                                            target,
+                                                            order ->
+                                                                    overwrite(
+                                                                            order.setElsewhere(
+                                                                                    true))))
+                                            .getMessage())
+                            .endsWith("was loaded into a scratch server"));
+
+            assertThat(server.sql("postgres", "TABLE t")).isEqualTo("2");
+            assertThat(client.sh("sqlite3 tested.db 'SELECT count(*) FROM t'")).isEqualTo("0");
+            String target = "pgbase://" + server.name + "?test";
+            assertThat(
+                            failed(
+                                    client.restore(
+                                            backups.get(target),
+                                            target + ",until:2020-01-01T00:00:00Z")))
+                    .contains("has no logs");
+            server.configure("scratch-server = no");
+            assertThat(warnings(client.restore(backups.get(target), target)))
+                    .contains("was not tested", "switched off");
         }
     }
 
@@ -88,6 +143,8 @@ class ScratchServerIT extends DatabaseServers {
             Backup backup = client.backup(server.source("postgres")).complete();
             server.configure("");
             assertThat(failed(restoreTest(backup))).contains("does not load into a scratch server");
+            assertThat(failed(client.restore(backup, server.source("postgres") + ",test")))
+                    .contains("does not load into a scratch server");
         }
     }
 }

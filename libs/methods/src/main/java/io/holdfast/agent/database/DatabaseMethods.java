@@ -13,12 +13,12 @@ public final class DatabaseMethods implements MethodProvider {
     @Override
     public List<Method> methods(Path home, String version) {
         return List.of(
-                new PostgresMethod(version, home),
-                new PgBaseBackupMethod(version, home),
+                new ScratchTestMethod(new PostgresMethod(version, home), home),
+                new ScratchTestMethod(new PgBaseBackupMethod(version, home), home),
                 new PgWalMethod(version, home),
-                new MariaDbMethod("mariadb", version, home),
-                new MariaDbMethod("mysql", version, home),
-                new SqliteMethod(version, home),
+                new ScratchTestMethod(new MariaDbMethod("mariadb", version, home), home),
+                new ScratchTestMethod(new MariaDbMethod("mysql", version, home), home),
+                new ScratchTestMethod(new SqliteMethod(version, home), home),
                 new ExecMethod("exec", version, home),
                 new ExecMethod("rman", version, home));
     }

@@ -87,21 +87,35 @@ public record DumpLoadCheck(Path home) {
     }
 
     private DumpCheck.Builder check(PieceReader piece, Source source, String path, JobMonitor job) {
-        // A separate monitor keeps the scratch server's warnings, such as missing roles, out of the
-        // job.
         JobMonitor monitor = new JobMonitor((_, _, _) -> {});
-        AtomicReference<String> stopReason = new AtomicReference<>("");
         if (source.method().equals("libvirt")) {
             return checkGuest(piece, path, monitor);
         }
         try {
+            return loadIntoScratchServer(piece, source, path, job);
+        } catch (IOException e) {
+            return bytesOnlyResult(ErrorText.of(e));
+        }
+    }
+
+    /**
+     * Loads one dump, and discards it.
+     *
+     * @throws JobFailed if this machine cannot run a scratch server for it, which says nothing about the dump
+     */
+    DumpCheck.Builder loadIntoScratchServer(
+            PieceReader piece, Source source, String path, JobMonitor job) throws IOException {
+        // A separate monitor keeps the scratch server's warnings, such as missing roles, out of the
+        // job.
+        JobMonitor monitor = new JobMonitor((_, _, _) -> {});
+        AtomicReference<String> stopReason = new AtomicReference<>("");
+        try {
             DatabaseConnectionConfig server = settings(source);
             if (!server.allowsScratchServer()) {
-                return bytesOnlyResult("Scratch servers are switched off in " + server.file());
+                throw new JobFailed("Scratch servers are switched off in " + server.file());
             }
             if (DatabaseConnectionConfig.userIfRoot("root").isEmpty()) {
-                return bytesOnlyResult(
-                        "Only an agent that runs as root can confine a scratch server");
+                throw new JobFailed("Only an agent that runs as root can confine a scratch server");
             }
             StoredDump stored = StoredDump.forScratchServer(piece, path, monitor);
             try (ScratchFolder folder =
@@ -119,9 +133,7 @@ public record DumpLoadCheck(Path home) {
             }
         } catch (CancellationException e) {
             job.checkCancelled();
-            return bytesOnlyResult(String.valueOf(stopReason.get()));
-        } catch (IOException e) {
-            return bytesOnlyResult(ErrorText.of(e));
+            throw new JobFailed(String.valueOf(stopReason.get()));
         }
     }
 
