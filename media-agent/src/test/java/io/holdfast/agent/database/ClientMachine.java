@@ -10,6 +10,7 @@ import io.holdfast.agent.proto.v1.NamedSource;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.service.AgentFixture;
+import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
@@ -31,8 +32,12 @@ final class ClientMachine implements AutoCloseable {
     final AgentFixture fixture;
 
     ClientMachine(Method... more) throws Exception {
+        this(new MemoryChunkStore(UUID.randomUUID()), more);
+    }
+
+    ClientMachine(ChunkStore store, Method... more) throws Exception {
         sh("chmod 1777 . && mkdir -p agent/databases agent/exec");
-        fixture = new AgentFixture(dir, new MemoryChunkStore(UUID.randomUUID()), more);
+        fixture = new AgentFixture(dir, store, more);
     }
 
     /** A backup that has ended. */

@@ -7,93 +7,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.files.ImageLock;
 import io.holdfast.agent.proto.v1.JobOrder;
-import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
-import io.holdfast.agent.service.AgentFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Disks and paused guests on a private libvirt, with an agent and no cluster. Needs root. */
+/** Backups and restores of disks and paused guests. */
 @Timeout(600)
-class GuestsIT {
-    private static final String BIOS = "<os><type arch='x86_64' machine='pc'>hvm</type></os>";
-
-    private static ClientMachine host;
-    private static Process daemon;
-
-    @BeforeAll
-    static void start() throws Exception {
-        host = new ClientMachine();
-        daemon =
-                new ProcessBuilder(
-                                System.getProperty("holdfast.sources") + "/ops/guest/libvirtd",
-                                host.dir.toString())
-                        .redirectErrorStream(true)
-                        .redirectOutput(host.dir.resolve("libvirt.log").toFile())
-                        .start();
-        sh(
-                """
-                until virsh version >/dev/null 2>&1; do test -d $ROOT; sleep 0.2; done
-                mkdir images
-                cat >agent/libvirt.conf <<END
-                uri = $LIBVIRT_DEFAULT_URI
-                images = $PWD/images
-                state = $ROOT/var/lib/libvirt
-                END
-                """);
-    }
-
-    @AfterAll
-    static void stop() throws Exception {
-        try (ClientMachine _ = host) {
-            daemon.destroyForcibly().waitFor();
-            host.sh("for link in loop-*; do [ ! -L $link ] || losetup -d $(readlink $link); done");
-        }
-    }
-
-    /** Runs a script in which {@code virsh} reaches the daemon, and {@code $ROOT} has its files. */
-    private static String sh(String script) throws IOException {
-        return host.sh(
-                "export LIBVIRT_DEFAULT_URI=qemu+unix:///system?socket=$PWD/libvirt-sock ROOT=/proc/%d/root; %s"
-                        .formatted(daemon.pid(), script));
-    }
-
-    /** Starts a paused guest whose disk vda is {@code NAME.qcow2}, with an internal snapshot. */
-    private static void guest(String name, String os, String devices) throws IOException {
-        Files.writeString(
-                host.dir.resolve("new.xml"),
-                """
-                <domain type='qemu'><name>%1$s</name><genid/><memory unit='MiB'>64</memory>%2$s<features><acpi/></features><devices>
-                <disk type='file'><driver type='qcow2'/><source file='$PWD/%1$s.qcow2'/><target dev='vda'/></disk>
-                %3$s<controller type='usb' model='none'/><memballoon model='none'/></devices></domain>
-                """
-                        .formatted(name, os, devices)
-                        .replace("$PWD", host.dir.toString()));
-        sh(
-                """
-                head -c 2M /dev/urandom >data; qemu-img convert -f raw -O qcow2 data %1$s.qcow2; qemu-img snapshot -c early %1$s.qcow2
-                virsh define new.xml; virsh start --paused %1$s
-                """
-                        .formatted(name));
-    }
-
-    private static String disk(String file) {
-        return "disk://" + host.dir.resolve(file);
-    }
-
-    private static String warnings(AgentFixture.Run run) {
-        assertThat(run.outcome.getState())
-                .as(run.outcome.getMessage())
-                .isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
-        return run.logOf(LogLine.Level.WARNING).toString();
-    }
-
+class GuestsIT extends LibvirtMachine {
     /** Asserts that the dry run and the restore both fail, in spite of {@code --overwrite}. */
     private static void assertRefused(Backup backup, String target, String... words) {
         for (boolean dryRun : List.of(true, false)) {
