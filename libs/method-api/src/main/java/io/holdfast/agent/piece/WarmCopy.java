@@ -126,6 +126,11 @@ public final class WarmCopy implements AutoCloseable {
         return folder.resolve(name);
     }
 
+    /** Like {@link #file}, but creates nothing. */
+    public Path path(String name) {
+        return folder.resolve(name);
+    }
+
     /** Deletes the record and the method's files: the target now belongs to its users. */
     public void forget() throws IOException {
         if (!Files.isDirectory(folder)) {

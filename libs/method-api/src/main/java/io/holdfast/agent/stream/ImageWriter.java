@@ -104,7 +104,7 @@ final class ImageWriter {
     }
 
     /** Whether the entry is an image of this size, with one chunk for each block outside its holes. */
-    private static boolean isBlockAligned(ManifestEntry entry, long size) {
+    static boolean isBlockAligned(ManifestEntry entry, long size) {
         return entry.size() == size
                 && entry.offset() == 0
                 && entry.content().size() == Math.ceilDiv(entry.dataBytes(), BLOCK_BYTES)

@@ -1,6 +1,7 @@
 package io.holdfast.agent.stream;
 
 import com.google.common.io.ByteStreams;
+import com.google.protobuf.ByteString;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -12,6 +13,7 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.RootNotes;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.common.ErrorText;
 import io.holdfast.common.PathEscaper;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Source;
@@ -64,6 +66,8 @@ public final class StoredDump {
     private final Map<String, ManifestEntry> folders = new HashMap<>();
     private final Set<String> openedNames = ConcurrentHashMap.newKeySet();
     private boolean refusedAsUntrusted;
+    private boolean needsNoTrust;
+    private ByteString screen = ByteString.EMPTY;
 
     private StoredDump(
             PieceReader piece,
@@ -118,6 +122,13 @@ public final class StoredDump {
             throws IOException {
         RestoreOrder order =
                 RestoreOrder.newBuilder().setOverwrite(RestoreOrder.Overwrite.ALWAYS).build();
+        return forCheck(piece, path, monitor, order);
+    }
+
+    /** Opens the dump at a path below a piece's root, for a check that trusts it as far as the order does. */
+    public static StoredDump forCheck(
+            PieceReader piece, String path, JobMonitor monitor, RestoreOrder order)
+            throws IOException {
         return find(piece, path, monitor, UUID.randomUUID(), order)
                 .orElseThrow(() -> new JobFailed("This backup has no dump at '" + path + "'"));
     }
@@ -148,18 +159,29 @@ public final class StoredDump {
                 try {
                     done = loader.loadFrom(dump);
                 } catch (JobFailed e) {
+                    if (!dump.screen.isEmpty()) {
+                        monitor.checkCancelled();
+                        return Outcome.newBuilder()
+                                .setState(Outcome.State.FAILED)
+                                .setReason(e.reason().word())
+                                .setMessage(ErrorText.of(e))
+                                .setScreen(dump.screen);
+                    }
                     throw trustHint
                             .filter(_ -> dump.refusedAsUntrusted)
                             .map(why -> new JobFailed(e.reason(), e.getMessage() + ". " + why))
                             .orElse(e);
                 }
-                trustHint.filter(_ -> !order.hasGrant()).ifPresent(monitor::warn);
+                trustHint
+                        .filter(_ -> !order.hasGrant() && !dump.needsNoTrust)
+                        .ifPresent(monitor::warn);
                 return Outcome.newBuilder()
                         .setState(
                                 monitor.warnings() > 0
                                         ? Outcome.State.COMPLETED_WITH_WARNINGS
                                         : Outcome.State.COMPLETED)
                         .setMessage(done)
+                        .setScreen(dump.screen)
                         .setWarnings(monitor.warnings())
                         .setSourceBytes(monitor.bytesRead())
                         .setFilesTotal(monitor.files());
@@ -201,6 +223,21 @@ public final class StoredDump {
         return job;
     }
 
+    /** The id of the backup that has this dump. */
+    public UUID pieceId() {
+        return piece.header().record().piece();
+    }
+
+    /** Adds a guest's screen, as a PNG, to the job's outcome, even if the job then fails. */
+    public void attachScreen(byte[] png) {
+        screen = ByteString.copyFrom(png);
+    }
+
+    /** Returns what {@link #attachScreen} was given. */
+    public Optional<byte[]> screen() {
+        return screen.isEmpty() ? Optional.empty() : Optional.of(screen.toByteArray());
+    }
+
     /** Whether the dump must be treated as hostile: it has a {@link #hasForeignOrigin foreign origin} and is not marked trusted. */
     public boolean isUntrusted() {
         return hasForeignOrigin() && !order.getTrusted();
@@ -230,6 +267,11 @@ public final class StoredDump {
                     "Nothing was restored. %s. To read it first, restore it as files: --target /FOLDER"
                             .formatted(danger));
         }
+    }
+
+    /** Says that trusting the dump would not change this restore, so that it does not warn of an untrusted one. */
+    public void needsNoTrust() {
+        needsNoTrust = true;
     }
 
     /** Returns a refusal that marking the dump as trusted would avoid. The job appends instructions for doing so. */
@@ -345,6 +387,11 @@ public final class StoredDump {
     /** The size of a disk that {@link DumpWriter#addImage} has stored. */
     public long imageBytes(String name) throws JobFailed {
         return sparseFile(name).size();
+    }
+
+    /** Opens a stored disk image for reading single blocks. */
+    public StoredImage image(String name) throws JobFailed {
+        return new StoredImage(piece, name, sparseFile(name));
     }
 
     /** Copies a stored disk image to the target, in ascending offset order. */
