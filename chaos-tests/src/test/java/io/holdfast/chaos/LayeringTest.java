@@ -456,8 +456,8 @@ class LayeringTest {
                 .resideInAnyPackage(in("agent"), in("storage.client"))
                 .and()
                 .haveNameNotMatching(".*[.]AgentServer([$].*)?")
-                .and() // it knows Unix sockets alone
-                .haveNameNotMatching(".*[.]NbdClient([$].*)?")
+                .and() // they know Unix sockets alone
+                .haveNameNotMatching(".*[.]Nbd(Client|Server|Connection)([$].*)?")
                 .should()
                 .dependOnClassesThat(
                         DescribedPredicate.describe(

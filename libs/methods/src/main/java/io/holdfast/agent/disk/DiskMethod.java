@@ -9,6 +9,7 @@ import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.RestoreFlags;
 import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,7 +44,8 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoreParameters(List.of(), List.of(FORMAT_PARAM, DISK_PARAM));
+        return StreamMethod.restoreParameters(
+                List.of(RestoreFlags.WARM), List.of(FORMAT_PARAM, DISK_PARAM));
     }
 
     private QemuImage image(Identifier identifier) {
@@ -127,7 +129,12 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
     @Override
     public Loader load(Identifier output) {
         QemuImage image = image(output);
-        return stored -> restore(stored, selectStream(stored, output.param(DISK_PARAM)), image);
+        return stored -> {
+            String stream = selectStream(stored, output.param(DISK_PARAM));
+            try (WarmDisks warm = new WarmDisks(home, name() + "://" + image.path(), stored)) {
+                return restore(stored, stream, image, warm, output.has(RestoreFlags.WARM));
+            }
+        };
     }
 
     private static String selectStream(StoredDump stored, Optional<String> chosen)
@@ -143,7 +150,9 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         return disk.get() + ImageRestorer.STREAM_SUFFIX;
     }
 
-    private String restore(StoredDump stored, String stream, QemuImage image) throws IOException {
+    private String restore(
+            StoredDump stored, String stream, QemuImage image, WarmDisks warm, boolean follows)
+            throws IOException {
         requireTrustedSymlinks(image.path());
         boolean exists = Files.exists(image.path());
         Path path = exists ? image.path().toRealPath() : image.path();
@@ -156,7 +165,22 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         }
         if (!exists) {
             requireNewFile(path);
-        } else if (!stored.overwrite()) {
+        }
+        if (follows || warm.isRecorded()) {
+            QemuImage.requirePrograms(image.format());
+            warm.inspect(DISK_PARAM, stream, new QemuImage(path, image.format()));
+            if (follows || warm.isUsable()) {
+                updateWarmCopy(stored, stream, path, warm, follows);
+                return (follows
+                                ? "The warm copy %s %s this backup; %s"
+                                : "%s %s this backup, and is no warm copy any more; %s")
+                        .formatted(
+                                image.path(),
+                                stored.dryRun() ? "would hold" : "holds",
+                                warm.summary());
+            }
+        }
+        if (exists && !stored.overwrite()) {
             throw JobFailed.refusal(
                     image.path()
                             + " exists; nothing was restored. Name a new file with --target, or replace its contents with --overwrite");
@@ -178,6 +202,9 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
                 restorer.writeFile(new QemuImage(path, image.format()));
             }
         }
+        if (!stored.dryRun()) {
+            warm.forget();
+        }
         return "%s %s %s %s%s"
                 .formatted(
                         isDevice ? "Device" : "The " + image.format() + " image",
@@ -187,6 +214,24 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
                         stored.note(INNER_FORMAT_KEY).isPresent()
                                 ? ", with the bytes of a qcow2 file"
                                 : "");
+    }
+
+    private static void updateWarmCopy(
+            StoredDump stored, String stream, Path path, WarmDisks warm, boolean follows)
+            throws IOException {
+        stored.needsNoTrust();
+        warm.requireOwn();
+        if (Files.exists(path) && BlockFile.isDevice(path)) {
+            new ImageRestorer(stored, stream).requireFits(path);
+        } else {
+            warm.requireSpace(path.resolveSibling(""));
+        }
+        if (!stored.dryRun()) {
+            warm.update();
+            if (!follows) {
+                warm.forget();
+            }
+        }
     }
 
     /** Refuses a missing path that is meant as a device, or whose folder is missing too. */

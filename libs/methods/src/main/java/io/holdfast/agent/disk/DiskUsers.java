@@ -22,6 +22,9 @@ import java.util.Optional;
 record DiskUsers(Path path, Path home, JobMonitor monitor) {
     private static final Path SYSFS = Path.of("/sys/class/block");
 
+    /** How the disk is used, and what ends that. */
+    record Use(String state, String nextStep) {}
+
     /** Whether the disk may change during a backup. */
     boolean mayHaveWriter() throws IOException {
         boolean isDevice = BlockFile.isDevice(path);
@@ -36,6 +39,21 @@ record DiskUsers(Path path, Path home, JobMonitor monitor) {
 
     /** Refuses a disk that has any user, and takes the lock that keeps guests from opening it. */
     void requireUnused(ImageLock lock) throws IOException {
+        Optional<Use> use = findUse(lock);
+        if (use.isPresent()) {
+            throw JobFailed.refusal(
+                    "%s is %s; nothing was restored. %s"
+                            .formatted(path, use.get().state(), use.get().nextStep()));
+        }
+    }
+
+    Optional<Use> findUse() throws IOException {
+        try (ImageLock lock = new ImageLock(path)) {
+            return findUse(lock);
+        }
+    }
+
+    private Optional<Use> findUse(ImageLock lock) throws IOException {
         boolean isLocked = lock.tryLock();
         Optional<String> guest = Optional.empty();
         try {
@@ -51,27 +69,26 @@ record DiskUsers(Path path, Path home, JobMonitor monitor) {
             monitor.warn(unknownUsageMessage(e));
         }
         if (guest.isPresent()) {
-            throw inUseError(
-                    "in use by the running or saved guest " + guest.get(), "Shut that down");
+            return use("in use by the running or saved guest " + guest.get(), "Shut that down");
         }
         if (!isLocked) {
-            throw inUseError("in use by QEMU or another program", "Stop that; fuser names it");
+            return use("in use by QEMU or another program", "Stop that; fuser names it");
         }
         if (BlockFile.isDevice(path) && BlockFile.isInUse(path)) {
-            throw inUseError("mounted or otherwise in use", "Unmount it");
+            return use("mounted or otherwise in use", "Unmount it");
         }
         if (hasLoopDevice()) {
-            throw inUseError("in use by a loop device", "Detach that with losetup");
+            return use("in use by a loop device", "Detach that with losetup");
         }
+        return Optional.empty();
     }
 
     private String unknownUsageMessage(JobFailed cause) {
         return "Whether a guest uses %s is unknown: %s".formatted(path, cause.getMessage());
     }
 
-    private JobFailed inUseError(String state, String nextStep) {
-        return JobFailed.refusal(
-                "%s is %s; nothing was restored. %s".formatted(path, state, nextStep));
+    private static Optional<Use> use(String state, String nextStep) {
+        return Optional.of(new Use(state, nextStep));
     }
 
     /** Locks do not show every guest: a saved one has none, and libvirt gives a running one device nodes of its own. */

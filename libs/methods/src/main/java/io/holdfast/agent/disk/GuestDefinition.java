@@ -50,14 +50,18 @@ final class GuestDefinition {
             String volume,
             boolean encrypted) {}
 
-    GuestDefinition(String xml) throws IOException {
+    GuestDefinition(String xml) throws JobFailed {
+        this.domain = parse(xml);
+    }
+
+    private static Element parse(String xml) throws JobFailed {
         try {
             DocumentBuilderFactory factory = DocumentBuilderFactory.newDefaultInstance();
             factory.setFeature("http://apache.org/xml/features/disallow-doctype-decl", true);
             DocumentBuilder parser = factory.newDocumentBuilder();
             parser.setErrorHandler(new DefaultHandler()); // keeps the parser from printing errors
-            this.domain = parser.parse(new InputSource(new StringReader(xml))).getDocumentElement();
-        } catch (ParserConfigurationException | SAXException e) {
+            return parser.parse(new InputSource(new StringReader(xml))).getDocumentElement();
+        } catch (ParserConfigurationException | SAXException | IOException e) {
             throw new JobFailed("The guest's definition cannot be read: " + e.getMessage());
         }
     }
@@ -184,6 +188,38 @@ final class GuestDefinition {
                 warn.accept(
                         "Disk %s was attached only to the running guest. It is restored as %s, and not attached"
                                 .formatted(name, images.get(name))));
+    }
+
+    /** Makes QEMU pause the guest instead of passing it an I/O error, on which its file systems would give up. */
+    void pauseOnDiskErrors() {
+        setAttribute(WRITABLE_DISKS_XPATH + "/driver", "error_policy", "stop");
+        setAttribute(WRITABLE_DISKS_XPATH + "/driver", "rerror_policy", "stop");
+    }
+
+    void setAttribute(String xpath, String name, String value) {
+        nodes(domain, xpath).forEach(element -> ((Element) element).setAttribute(name, value));
+    }
+
+    void removeAttribute(String xpath, String name) {
+        nodes(domain, xpath).forEach(element -> ((Element) element).removeAttribute(name));
+    }
+
+    /** Adds XML elements to each element at an XPath. */
+    void append(String xpath, String elements) throws JobFailed {
+        List<Node> children = nodes(parse("<list>" + elements + "</list>"), "*");
+        for (Node parent : nodes(domain, xpath)) {
+            children.forEach(
+                    child -> parent.appendChild(domain.getOwnerDocument().importNode(child, true)));
+        }
+    }
+
+    /** Removes the child elements with other names, or of another namespace, from each element at an XPath. */
+    void keepOnly(String xpath, List<String> names) {
+        nodes(domain, xpath + "/*").stream()
+                .filter(child ->
+                        !names.contains(child.getNodeName())
+                                || ((Element) child).hasAttribute("xmlns"))
+                .forEach(child -> child.getParentNode().removeChild(child));
     }
 
     void remove(String xpath) {

@@ -1,9 +1,12 @@
 package io.holdfast.agent.disk;
 
 import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.WarmCopy;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.RestoreFlags;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -16,8 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Restores a guest into new files, and defines it last. All checks come before the first write, and a dry run makes them too. */
-record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folder) {
+/** Restores a guest into new files or its warm copy, and defines it last. All checks come before the first write, and a dry run makes them too. */
+record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folder, WarmDisks warm) {
     /** The target flag that gives the guest the host's emulator and machine type. */
     static final String ADAPT_FLAG = "adapt";
 
@@ -25,7 +28,14 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
     static final String NO_DEFINE_FLAG = "no-define";
 
     private static final int MAX_DEFINITION_BYTES = 4 << 20;
-    private static final int MAX_STATE_BYTES = 64 << 20;
+
+    /** Where the restored disks come from. */
+    private enum DiskOrigin {
+        BACKUP,
+        WARM_COPY,
+        /** Overlays that a {@link LiveRestore} fills. */
+        SERVED_BACKUP
+    }
 
     static List<String> diskNames(StoredDump stored) {
         return stored.names().stream()
@@ -39,62 +49,206 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
         return new GuestDefinition(new String(xml, StandardCharsets.UTF_8));
     }
 
-    String run(boolean adaptToHost, boolean defineGuest) throws IOException {
-        stored.requireTrusted("A guest's definition can give it any file or device of its host");
-        GuestDefinition guest = definition(stored);
-        Optional<String> existing = host.findGuestUuid(name);
-        List<String> oldImages =
-                existing.isEmpty() ? List.of() : requireReplaceable(existing.get());
+    static String warmTarget(String name) {
+        return "libvirt://" + name;
+    }
+
+    static void requireFolder(Path folder) throws JobFailed {
         if (!Files.isDirectory(folder)) {
             throw JobFailed.refusal(
                     "There is no folder %s for the disks; nothing was restored. Create it, or add ?folder:/PATH to the target"
                             .formatted(folder));
         }
-        ImageRestorer.requireSpace(stored, stored.names(), folder);
+    }
+
+    /** @param images the qcow2 file of each disk */
+    static void inspect(WarmDisks warm, Map<String, Path> images) throws IOException {
+        for (Map.Entry<String, Path> image : images.entrySet()) {
+            warm.inspect(
+                    image.getKey(),
+                    image.getKey() + ImageRestorer.STREAM_SUFFIX,
+                    new QemuImage(image.getValue(), QemuImage.QCOW2));
+        }
+    }
+
+    /** Updates the guest's warm copy, which has only its disks. */
+    String follow() throws IOException {
+        stored.needsNoTrust();
+        Optional<String> existing = host.findGuestUuid(name);
+        if (existing.isPresent() && isInUse(existing.get())) {
+            throw WarmCopy.inUse("Guest " + name + " is running or saved");
+        }
+        if (diskNames(stored).isEmpty()) {
+            throw JobFailed.refusal(
+                    "This backup has no disk; nothing was restored. Choose a backup of a guest");
+        }
+        requireFolder(folder);
         QemuImage.requirePrograms(QemuImage.QCOW2);
-        setIdentity(guest, existing);
+        inspect(warm, warmImages());
+        warm.requireOwn();
+        warm.requireSpace(folder);
+        if (!stored.dryRun()) {
+            warm.update();
+        }
+        return "The warm copy of guest %s in %s %s this backup; %s"
+                .formatted(name, folder, stored.dryRun() ? "would hold" : "holds", warm.summary());
+    }
+
+    /** The warm copy's file of each disk, or a new one where it has none in the folder. */
+    private Map<String, Path> warmImages() {
+        Map<String, Path> images = newImages();
+        warm.paths()
+                .forEach((disk, path) -> {
+                    if (folder.equals(path.getParent())) {
+                        images.replace(disk, path);
+                    }
+                });
+        return images;
+    }
+
+    private Map<String, Path> newImages() {
         Map<String, Path> images = new LinkedHashMap<>();
         diskNames(stored).forEach(disk -> images.put(disk, newFile(disk, ".qcow2")));
+        return images;
+    }
+
+    /** @param output has the flags */
+    String run(Identifier output) throws IOException {
+        boolean defineGuest = !output.has(NO_DEFINE_FLAG);
+        boolean start = output.has(RestoreFlags.START);
+        stored.requireTrusted("A guest's definition can give it any file or device of its host");
+        GuestDefinition guest = definition(stored);
+        Optional<String> existing = host.findGuestUuid(name);
+        Optional<LiveRestore> unfinished =
+                start && existing.isPresent()
+                        ? LiveRestore.find(host, stored, existing.get())
+                        : Optional.empty();
+        if (unfinished.isPresent()) {
+            return resume(unfinished.get());
+        }
+        List<String> oldImages =
+                new ArrayList<>(
+                        existing.isEmpty() ? List.of() : requireReplaceable(existing.get()));
+        requireFolder(folder);
+        QemuImage.requirePrograms(QemuImage.QCOW2);
+        DiskOrigin origin = chooseOrigin(start);
+        Map<String, Path> images = origin == DiskOrigin.WARM_COPY ? warmImages() : newImages();
+        images.values().forEach(image -> oldImages.remove(image.toString()));
+        setIdentity(guest, existing);
         guest.setDisks(images, presentMedia(guest), stored.monitor()::warn);
         Map<GuestStateFile, Path> state = planStateFiles(guest);
-        checkHost(new HostCompatibility(host, guest), adaptToHost, defineGuest);
-        Optional<TpmState> tpm =
-                Optional.ofNullable(state.get(GuestStateFile.TPM))
-                        .map(file ->
-                                new TpmState(
-                                        file,
-                                        host.toLocalPath(
-                                                GuestStateFile.TPM.pathFor(guest).orElseThrow())));
-        if (!defineGuest || !Files.isWritable(host.toLocalPath(LibvirtHost.STATE_FOLDER))) {
-            tpm.map(TpmState::instruction).ifPresent(stored.monitor()::warn);
-            tpm = Optional.empty();
-        }
+        checkHost(new HostCompatibility(host, guest), output.has(ADAPT_FLAG), defineGuest);
+        Optional<TpmState> tpm = planTpm(guest, state, defineGuest, start);
         Path xml = newFile("guest", ".xml");
         if (!stored.dryRun()) {
-            writeGuestFiles(images, state);
+            writeGuestFiles(origin, guest, images, state);
             DurableFile.writePrivate(xml, guest.xml().getBytes(StandardCharsets.UTF_8));
             if (defineGuest) {
                 define(xml, tpm, guest.value("uuid"));
             }
+            if (origin == DiskOrigin.WARM_COPY) {
+                warm.forget();
+            } else {
+                warm.discard();
+            }
+            if (start) {
+                start(guest.value("uuid"));
+            }
         }
-        return "Guest %s %s %s, with its disks in %s%s%s"
+        return "Guest %s %s %s%s, with its disks in %s%s%s%s"
                 .formatted(
                         name,
                         stored.dryRun() ? "would be" : "is",
                         !defineGuest
                                 ? "restored but not defined"
                                 : existing.isPresent() ? "replaced" : "restored",
+                        start ? " and started" : "",
                         folder,
+                        origin == DiskOrigin.WARM_COPY
+                                ? ". They were its warm copy; " + warm.summary()
+                                : "",
                         oldImages.isEmpty()
                                 ? ""
                                 : ". Its former disks are kept: " + String.join(", ", oldImages),
-                        stored.dryRun() ? "" : nextStepHint(defineGuest, xml));
+                        stored.dryRun() ? "" : nextStepHint(defineGuest, start, xml));
     }
 
-    private String nextStepHint(boolean isDefined, Path xml) {
-        return (isDefined
-                        ? ". Start it with: virsh start '" + name + "'"
-                        : ". Edit " + xml + ", and give it to virsh define")
+    /** Also checks the free space. */
+    private DiskOrigin chooseOrigin(boolean start) throws IOException {
+        if (warm.isRecorded()) {
+            inspect(warm, warmImages());
+            if (warm.isUsable()) {
+                warm.requireSpace(folder);
+                return DiskOrigin.WARM_COPY;
+            }
+        }
+        ImageRestorer.requireSpace(stored, stored.names(), folder);
+        if (!start) {
+            return DiskOrigin.BACKUP;
+        }
+        for (String disk : diskNames(stored)) {
+            var _ =
+                    stored.image(
+                            disk + ImageRestorer.STREAM_SUFFIX); // refuses what cannot be served
+        }
+        return DiskOrigin.SERVED_BACKUP;
+    }
+
+    private Optional<TpmState> planTpm(
+            GuestDefinition guest,
+            Map<GuestStateFile, Path> state,
+            boolean defineGuest,
+            boolean start)
+            throws JobFailed {
+        Path file = state.get(GuestStateFile.TPM);
+        if (file == null) {
+            return Optional.empty();
+        }
+        TpmState tpm =
+                new TpmState(
+                        file, host.toLocalPath(GuestStateFile.TPM.pathFor(guest).orElseThrow()));
+        if (defineGuest && Files.isWritable(host.toLocalPath(LibvirtHost.STATE_FOLDER))) {
+            return Optional.of(tpm);
+        }
+        if (start) {
+            throw JobFailed.refusal(
+                    "The agent cannot install the TPM state of guest %s; nothing was restored. Restore it without --start"
+                            .formatted(name));
+        }
+        stored.monitor().warn(tpm.instruction());
+        return Optional.empty();
+    }
+
+    private String resume(LiveRestore unfinished) throws IOException {
+        if (!stored.dryRun()) {
+            unfinished.run();
+        }
+        return "The rest of the disks of guest %s %s copied from this backup, keeping its writes"
+                .formatted(name, stored.dryRun() ? "would be" : "is");
+    }
+
+    private void start(String uuid) throws IOException {
+        Optional<LiveRestore> live = LiveRestore.find(host, stored, uuid);
+        if (live.isPresent()) {
+            live.get().run();
+            return;
+        }
+        try {
+            host.virsh("start", uuid);
+        } catch (JobFailed e) {
+            throw new JobFailed(
+                    "Guest %s is restored, but does not start. Correct that, and run: virsh start '%s'. %s"
+                            .formatted(name, name, ErrorText.of(e)));
+        }
+        stored.monitor().phase(RestoreFlags.GUEST_RUNNING_PHASE);
+    }
+
+    private String nextStepHint(boolean isDefined, boolean isStarted, Path xml) {
+        return (isStarted
+                        ? ""
+                        : isDefined
+                                ? ". Start it with: virsh start '" + name + "'"
+                                : ". Edit " + xml + ", and give it to virsh define")
                 + (stored.note(GuestBackup.AUTOSTART_KEY).isPresent()
                         ? ". The original started with its host; for that, run: virsh autostart '%s'"
                                 .formatted(name)
@@ -205,20 +359,31 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
                 : plain;
     }
 
-    /** Writes all files, or none. */
-    private void writeGuestFiles(Map<String, Path> images, Map<GuestStateFile, Path> state)
+    /** Writes all new files, or none. */
+    private void writeGuestFiles(
+            DiskOrigin origin,
+            GuestDefinition guest,
+            Map<String, Path> images,
+            Map<GuestStateFile, Path> state)
             throws IOException {
         List<Path> undo = new ArrayList<>();
         try {
-            for (Map.Entry<String, Path> disk : images.entrySet()) {
-                new ImageRestorer(stored, disk.getKey() + ImageRestorer.STREAM_SUFFIX)
-                        .writeFile(new QemuImage(disk.getValue(), QemuImage.QCOW2));
-                undo.add(disk.getValue());
+            if (origin == DiskOrigin.WARM_COPY) {
+                warm.update();
+            } else {
+                List<String> attached =
+                        guest.disks().stream().map(GuestDefinition.Disk::name).toList();
+                for (Map.Entry<String, Path> disk : images.entrySet()) {
+                    // QEMU copies only the disks that the guest has.
+                    writeDisk(
+                            disk.getKey(),
+                            disk.getValue(),
+                            origin == DiskOrigin.SERVED_BACKUP && attached.contains(disk.getKey()));
+                    undo.add(disk.getValue());
+                }
             }
             for (Map.Entry<GuestStateFile, Path> file : state.entrySet()) {
-                DurableFile.writePrivate(
-                        file.getValue(),
-                        stored.readBytes(file.getKey().streamName, MAX_STATE_BYTES));
+                DurableFile.writePrivate(file.getValue(), file.getKey().read(stored));
                 undo.add(file.getValue());
             }
             stored.monitor().checkCancelled();
@@ -227,6 +392,16 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
             for (Path file : undo) {
                 Files.deleteIfExists(file);
             }
+        }
+    }
+
+    private void writeDisk(String disk, Path file, boolean asOverlay) throws IOException {
+        ImageRestorer restorer = new ImageRestorer(stored, disk + ImageRestorer.STREAM_SUFFIX);
+        if (asOverlay) {
+            restorer.writeOverlay(
+                    file, ServedDisk.of(stored, disk, host.serverSocket(name)).backing());
+        } else {
+            restorer.writeFile(new QemuImage(file, QemuImage.QCOW2));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.holdfast.agent.disk;
 
+import io.holdfast.agent.stream.StoredDump;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -15,6 +17,8 @@ enum GuestStateFile {
             ".permall",
             "TPM state",
             "it gets a new TPM, and BitLocker asks for its recovery key");
+
+    private static final int MAX_BYTES = 64 << 20;
 
     final String streamName;
     final String extension;
@@ -54,6 +58,10 @@ enum GuestStateFile {
                         : "tpm2/tpm2-00.permall";
         return Optional.of(LibvirtHost.STATE_FOLDER.resolve("swtpm", guest.value("uuid"), file))
                 .filter(_ -> guest.has("devices/tpm/backend[@type='emulator' and not(source)]"));
+    }
+
+    byte[] read(StoredDump stored) throws IOException {
+        return stored.readBytes(streamName, MAX_BYTES);
     }
 
     String missingWarning() {

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 final class ImageHeader {
     private static final int QCOW2_VERSION = 4;
     private static final int QCOW2_BACKING_FILE_OFFSET = 8;
+    private static final int QCOW2_BACKING_FILE_SIZE = 16;
     private static final int QCOW2_INCOMPATIBLE_FEATURES = 72;
     private static final int QCOW2_EXTERNAL_DATA = 4;
     private static final int QED_FEATURES = 16;
@@ -25,6 +26,15 @@ final class ImageHeader {
 
     boolean isQcow2() {
         return text.startsWith("QFI\373");
+    }
+
+    /** The name of a qcow2 image's backing file; empty if it has none. */
+    String backingFile() {
+        long offset = bytes.getLong(QCOW2_BACKING_FILE_OFFSET);
+        int length = bytes.getInt(QCOW2_BACKING_FILE_SIZE);
+        return isQcow2() && offset > 0 && length > 0 && offset <= text.length() - length
+                ? text.substring((int) offset, (int) offset + length)
+                : "";
     }
 
     /** Whether this is a qcow2, QED or VMDK image with a part of its data in other files. */

@@ -8,6 +8,7 @@ import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.common.DurableFile;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -19,6 +20,11 @@ import java.util.List;
 /** Writes one disk of a backup to a device or an image file. */
 record ImageRestorer(StoredDump stored, String stream) {
     static final String STREAM_SUFFIX = ".raw";
+
+    /** A step on a new file that does not have its final name yet. */
+    interface Step {
+        void run(Path partial) throws IOException;
+    }
 
     /** Refuses a folder that cannot take these disks as new files. */
     static void requireSpace(StoredDump stored, List<String> streams, Path folder)
@@ -65,13 +71,38 @@ record ImageRestorer(StoredDump stored, String stream) {
 
     /** Writes the image atomically. A replaced file's owner and mode are preserved. */
     void writeFile(QemuImage image) throws IOException {
-        Path path = image.path();
+        replace(
+                image.path(),
+                partial -> writeContents(new QemuImage(partial, image.format())),
+                _ -> {});
+    }
+
+    /** Like {@link #writeFile}, for an image of the disk's size that reads as zeros. */
+    void writeEmptyFile(QemuImage image, Step beforeRename) throws IOException {
+        replace(
+                image.path(),
+                partial -> createEmpty(new QemuImage(partial, image.format())),
+                beforeRename);
+    }
+
+    /** Like {@link #writeFile}, for a qcow2 image that reads as its backing file. */
+    void writeOverlay(Path path, QemuImage.Backing backing) throws IOException {
+        long size = stored.imageBytes(stream);
+        replace(
+                path,
+                partial ->
+                        new QemuImage(partial, QemuImage.QCOW2)
+                                .createOverlay(size, backing, stored.monitor()),
+                _ -> {});
+    }
+
+    private void replace(Path path, Step write, Step beforeRename) throws IOException {
         Path partial = partialFile(stored, path.resolveSibling(""));
         Files.createFile(
                 partial,
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         try {
-            writeContents(new QemuImage(partial, image.format()));
+            write.run(partial);
             if (Files.exists(path)) {
                 PosixFileAttributes old = Files.readAttributes(path, PosixFileAttributes.class);
                 PosixFileAttributeView view =
@@ -80,6 +111,10 @@ record ImageRestorer(StoredDump stored, String stream) {
                 view.setGroup(old.group());
                 view.setPermissions(old.permissions());
             }
+            try (FileChannel file = FileChannel.open(partial)) {
+                file.force(true);
+            }
+            beforeRename.run(partial);
             Files.move(partial, path, StandardCopyOption.ATOMIC_MOVE);
             DurableFile.syncParent(path);
         } finally {
@@ -87,14 +122,21 @@ record ImageRestorer(StoredDump stored, String stream) {
         }
     }
 
-    private void writeContents(QemuImage image) throws IOException {
+    private void createEmpty(QemuImage image) throws IOException {
         if (image.format().equals(QemuImage.RAW_FORMAT)) {
             try (RandomAccessFile file = new RandomAccessFile(image.path().toFile(), "rw")) {
                 file.setLength(stored.imageBytes(stream));
             }
-            writeRaw(image.path());
         } else {
             image.create(stored.imageBytes(stream), stored.monitor());
+        }
+    }
+
+    private void writeContents(QemuImage image) throws IOException {
+        createEmpty(image);
+        if (image.format().equals(QemuImage.RAW_FORMAT)) {
+            writeRaw(image.path());
+        } else {
             image.write(stored.monitor(), disk -> stored.copyImage(stream, disk));
         }
     }

@@ -5,6 +5,7 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.ExternalProgram;
 import io.holdfast.agent.stream.SettingsFile;
+import io.holdfast.standard.Sha256;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -14,8 +15,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** This machine's libvirt, through {@code virsh}, with the settings of {@code libvirt.conf} in the agent's folder. */
 final class LibvirtHost {
@@ -28,6 +32,17 @@ final class LibvirtHost {
     private static final String SETTINGS_FILE = "libvirt.conf";
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
+    private static final int MAX_SCRATCH_PATH_CHARS = 70;
+
+    /** What a guest is doing. */
+    enum Activity {
+        RUNNING,
+        PAUSED,
+        PAUSED_BY_IO_ERROR,
+        CRASHED,
+        OFF
+    }
+
     private final Path settingsFile;
     private final Map<String, String> settings;
 
@@ -38,7 +53,9 @@ final class LibvirtHost {
         this.settingsFile = home.resolve(SETTINGS_FILE);
         this.settings =
                 SettingsFile.read(
-                        settingsFile, settingsFile, List.of("uri", "images", "scratch", "state"));
+                        settingsFile,
+                        settingsFile,
+                        List.of("uri", "images", "scratch", "state", "boot-seconds"));
         quietMonitor.allowSilence(Duration.ofMinutes(2));
     }
 
@@ -62,11 +79,12 @@ final class LibvirtHost {
     }
 
     String virshWithInput(String input, String... arguments) throws IOException {
+        return virshProgram().and(arguments).runForText(quietMonitor, input).strip();
+    }
+
+    ExternalProgram virshProgram() {
         return ExternalProgram.of("virsh", "--quiet")
-                .and("--connect=" + settings.getOrDefault("uri", "qemu:///system"))
-                .and(arguments)
-                .runForText(quietMonitor, input)
-                .strip();
+                .and("--connect=" + settings.getOrDefault("uri", "qemu:///system"));
     }
 
     Optional<String> tryVirsh(String... arguments) throws IOException {
@@ -103,6 +121,73 @@ final class LibvirtHost {
     /** A guest's state as libvirt names it. */
     String state(String uuid) throws IOException {
         return virsh("domstate", uuid);
+    }
+
+    /** Reads the numbers of libvirt's {@code virDomainState} and {@code virDomainPausedReason}. */
+    Activity activity(String uuid) throws IOException {
+        String stats;
+        try {
+            stats = virsh("domstats", "--state", uuid);
+        } catch (JobFailed e) {
+            if (isActive(uuid)) {
+                throw e;
+            }
+            return Activity.OFF; // a transient guest is gone once it stops
+        }
+        return switch ((int) sum(stats, "state\\.state")) {
+            case 3 ->
+                    sum(stats, "state\\.reason") == 5
+                            ? Activity.PAUSED_BY_IO_ERROR
+                            : Activity.PAUSED;
+            case 5 -> Activity.OFF;
+            case 6 -> Activity.CRASHED;
+            default -> Activity.RUNNING;
+        };
+    }
+
+    /** How much a running guest has read from all its disks. */
+    long bytesRead(String uuid) throws IOException {
+        return sum(virsh("domstats", "--block", uuid), "block\\.\\d+\\.rd\\.bytes");
+    }
+
+    private static long sum(String stats, String keyRegex) {
+        return Pattern.compile("(?m)^ *" + keyRegex + "=(\\d+)$")
+                .matcher(stats)
+                .results()
+                .mapToLong(line -> Long.parseLong(line.group(1)))
+                .sum();
+    }
+
+    /** The id of the user as whom libvirt runs QEMU; empty if it does not switch users. */
+    OptionalInt qemuUser() throws IOException {
+        Matcher label =
+                Pattern.compile("<baselabel [^>]*>\\+(\\d{1,9}):").matcher(virsh("capabilities"));
+        return label.find()
+                ? OptionalInt.of(Integer.parseInt(label.group(1)))
+                : OptionalInt.empty();
+    }
+
+    /** How long a test waits for a guest's agent. */
+    Duration bootTimeout() throws JobFailed {
+        String seconds = settings.getOrDefault("boot-seconds", "180");
+        if (!seconds.matches("[1-9]\\d{0,4}")) {
+            throw new JobFailed(
+                    "'boot-seconds' in %s is '%s'. Write a number from 1 to 99999"
+                            .formatted(settingsFile, seconds));
+        }
+        return Duration.ofSeconds(Integer.parseInt(seconds));
+    }
+
+    /** Where the agent serves a guest's disks, as libvirt names it. The path has to fit a socket's address and a URI. */
+    Path serverSocket(String guest) {
+        return scratchFolder()
+                .filter(folder ->
+                        folder.toString().matches("/[\\w/.+-]{1," + MAX_SCRATCH_PATH_CHARS + "}"))
+                .orElse(STATE_FOLDER.resolve("qemu"))
+                .resolve(
+                        "holdfast-"
+                                + Sha256.hex(settingsFile + "\n" + guest).substring(0, 16)
+                                + ".sock");
     }
 
     /** Waits between two polls of libvirt. */

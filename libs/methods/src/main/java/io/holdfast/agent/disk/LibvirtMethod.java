@@ -6,14 +6,17 @@ import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.RestoreFlags;
 import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The method {@code libvirt://NAME}: a QEMU guest of this host, with its definition and its disks.
@@ -41,7 +44,12 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
     @Override
     public Parameters targetParameters() {
         return StreamMethod.restoreParameters(
-                List.of(GuestRestore.ADAPT_FLAG, GuestRestore.NO_DEFINE_FLAG),
+                List.of(
+                        GuestRestore.ADAPT_FLAG,
+                        GuestRestore.NO_DEFINE_FLAG,
+                        RestoreFlags.WARM,
+                        RestoreFlags.START,
+                        RestoreFlags.TEST),
                 List.of(SKIP_PARAM, CHECKPOINTS_PARAM, FOLDER_PARAM));
     }
 
@@ -94,14 +102,56 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
                     "Refused " + output + ": its folder is not an absolute path",
                     "Write libvirt://NAME?folder:/srv/images");
         }
-        return stored -> {
-            LibvirtHost host = new LibvirtHost(home);
-            return new GuestRestore(
-                            host, stored, name, folder.map(Path::of).orElse(host.imageFolder()))
-                    .run(
-                            output.has(GuestRestore.ADAPT_FLAG),
-                            !output.has(GuestRestore.NO_DEFINE_FLAG));
-        };
+        List<String> modes =
+                Stream.of(
+                                RestoreFlags.WARM,
+                                RestoreFlags.START,
+                                RestoreFlags.TEST,
+                                GuestRestore.NO_DEFINE_FLAG)
+                        .filter(output::has)
+                        .toList();
+        if (modes.size() > 1) {
+            throw RpcErrors.refused(
+                    "Refused "
+                            + output
+                            + ": "
+                            + String.join(" and ", modes)
+                            + " cannot be combined",
+                    "Keep one of them");
+        }
+        return stored -> restore(stored, name, folder.map(Path::of), output);
+    }
+
+    private String restore(
+            StoredDump stored, String name, Optional<Path> chosenFolder, Identifier output)
+            throws IOException {
+        LibvirtHost host = new LibvirtHost(home);
+        if (output.has(RestoreFlags.TEST)) {
+            return new BootTest(home, host, stored, name, chosenFolder.orElse(host.imageFolder()))
+                    .run(output.has(GuestRestore.ADAPT_FLAG));
+        }
+        try (WarmDisks warm = new WarmDisks(home, GuestRestore.warmTarget(name), stored)) {
+            Path folder =
+                    chosenFolder
+                            .or(() ->
+                                    warm.paths().values().stream()
+                                            .map(image -> image.resolveSibling(""))
+                                            .filter(Files::isDirectory)
+                                            .findFirst())
+                            .orElse(host.imageFolder());
+            GuestRestore restore = new GuestRestore(host, stored, name, folder, warm);
+            return output.has(RestoreFlags.WARM) ? restore.follow() : restore.run(output);
+        }
+    }
+
+    /**
+     * Boots a backed-up guest in isolation, as the flag {@code test} does, and attaches its screen to the dump.
+     *
+     * @return what was seen
+     */
+    public static String bootTest(Path home, StoredDump stored, String name) throws IOException {
+        LibvirtHost host = new LibvirtHost(home);
+        return new BootTest(home, host, stored, name, host.imageFolder()).run(false);
     }
 
     /** Returns what this host lacks to start a backed-up guest. Used by rehearsals and restore tests. */

@@ -29,6 +29,9 @@ record QemuImage(Path path, String format) {
         void accept(NbdClient disk) throws IOException;
     }
 
+    /** What an overlay reads where it has not been written, named by a path or an NBD URI. */
+    record Backing(String name, String format) {}
+
     /** Refuses a format whose programs are not installed. */
     static void requirePrograms(String format) throws JobFailed {
         if (!format.equals(RAW_FORMAT)) {
@@ -39,6 +42,13 @@ record QemuImage(Path path, String format) {
 
     void create(long size, JobMonitor monitor) throws IOException {
         ExternalProgram.of("qemu-img", "create", "-q", "-f", format, path.toString(), "" + size)
+                .runForText(monitor, "");
+    }
+
+    /** Creates a qcow2 overlay without opening its backing file. */
+    void createOverlay(long size, Backing backing, JobMonitor monitor) throws IOException {
+        ExternalProgram.of("qemu-img", "create", "-q", "-f", format, "-u", "-b", backing.name())
+                .and("-F", backing.format(), path.toString(), "" + size)
                 .runForText(monitor, "");
     }
 
