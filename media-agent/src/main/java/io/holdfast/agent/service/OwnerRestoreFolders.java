@@ -3,6 +3,7 @@ package io.holdfast.agent.service;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.agent.child.ChildProcessJobRunner;
 import io.holdfast.agent.database.DumpLoadCheck;
+import io.holdfast.agent.disk.LibvirtMethod;
 import io.holdfast.agent.files.RestoreSpaceBudget;
 import io.holdfast.agent.files.RestoreVerifier;
 import io.holdfast.agent.files.TreeRemoval;
@@ -14,12 +15,15 @@ import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.DumpCheck;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.stream.HookRunner;
+import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.DurableFile;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -45,7 +49,7 @@ import org.slf4j.LoggerFactory;
  * disk, and is deleted when another is created a week or more later; a test is deleted by the client's next test. Only folders that
  * this agent created and recorded are deleted.
  *
- * <p>A test is read back and compared with its piece, and its databases are loaded. If its output has {@code program:NAME}, the
+ * <p>A test is read back and compared with its piece, its databases are loaded, and its guests are booted. If its output has {@code program:NAME}, the
  * {@link HookRunner} runs that hook for each step, named in {@code HOLDFAST_STEP}: {@code prepare} before anything is written,
  * {@code start} after a successful comparison, and {@code remove} before deletion. Thread-safe.
  */
@@ -56,6 +60,7 @@ final class OwnerRestoreFolders {
     private static final Duration HOOK_TIMEOUT = Duration.ofHours(1);
     private static final String TEST_KIND = "test";
 
+    private final Path home;
     private final Path recordsDir;
     private final HookRunner hooks;
     private final DumpLoadCheck dumpLoadCheck;
@@ -121,6 +126,7 @@ final class OwnerRestoreFolders {
 
     OwnerRestoreFolders(MediaAgentService.Options options, ChildProcessJobRunner childRunner) {
         this.childRunner = childRunner;
+        this.home = options.dataDir();
         this.dumpLoadCheck = new DumpLoadCheck(options.dataDir());
         this.recordsDir = options.dataDir().resolve("copies");
         this.hooks =
@@ -261,18 +267,46 @@ final class OwnerRestoreFolders {
             Outcome.Builder outcome)
             throws IOException {
         monitor.phase("load");
+        int warningsBefore = monitor.warnings();
         try (PieceReader piece = PieceReader.open(storage, restore.key(), restore.header())) {
             for (DumpCheck dump :
                     dumpLoadCheck.run(piece, target, restore.order().hasGrant(), monitor)) {
                 switch (dump.getResult()) {
                     case FAILED -> throw new JobFailed(dump.getSource() + " " + dump.getText());
-                    case LOADED_IN_PART -> {
-                        monitor.warn(dump.getSource() + " " + dump.getText());
-                        outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS)
-                                .setWarnings(monitor.warnings());
-                    }
+                    case LOADED_IN_PART -> monitor.warn(dump.getSource() + " " + dump.getText());
+                    case HOST_FITS -> bootGuest(piece, dump.getSource(), restore, target, monitor);
                     default -> monitor.say(dump.getSource(), dump.getText());
                 }
+            }
+        }
+        if (monitor.warnings() > warningsBefore) {
+            outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS).setWarnings(monitor.warnings());
+        }
+    }
+
+    /** Boots a guest in isolation, and leaves its screen in the test's folder. A guest that does not boot fails the test. */
+    private void bootGuest(
+            PieceReader piece,
+            String source,
+            Method.Restore restore,
+            Path target,
+            JobMonitor monitor)
+            throws IOException {
+        String path = source.equals(piece.header().record().dataPiece()) ? "" : Source.path(source);
+        String name = Source.parse(source).what();
+        StoredDump stored = StoredDump.forCheck(piece, path, monitor, restore.order());
+        try {
+            monitor.say(source, LibvirtMethod.bootTest(home, stored, name));
+        } catch (JobFailed e) {
+            if (e.reason() != EndReason.REFUSED) {
+                throw e;
+            }
+            monitor.warn(source + " was compared, but not booted. " + e.getMessage());
+        } finally {
+            if (stored.screen().isPresent()) {
+                DurableFile.write(
+                        target.resolve(name.replace('/', '_') + "-screen.png"),
+                        stored.screen().get());
             }
         }
     }
