@@ -456,6 +456,8 @@ class LayeringTest {
                 .resideInAnyPackage(in("agent"), in("storage.client"))
                 .and()
                 .haveNameNotMatching(".*[.]AgentServer([$].*)?")
+                .and() // it asks an application, when a node orders a plan's check
+                .haveNameNotMatching(".*[.]ApplicationProbe")
                 .and() // they know Unix sockets alone
                 .haveNameNotMatching(".*[.]Nbd(Client|Server|Connection)([$].*)?")
                 .should()

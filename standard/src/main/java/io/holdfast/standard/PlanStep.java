@@ -1,10 +1,7 @@
 package io.holdfast.standard;
 
-import java.net.URI;
-import java.net.URISyntaxException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -68,7 +65,7 @@ public record PlanStep(
         record Port(Endpoint endpoint) implements Check {}
 
         /** A URL answers with a status below 400. */
-        record Url(URI uri) implements Check {}
+        record Url(String text) implements Check {}
 
         /** A hook exits with 0. */
         record Hook(String name) implements Check {}
@@ -76,9 +73,8 @@ public record PlanStep(
         /** Reads {@code PORT}, {@code HOST:PORT}, an HTTP or HTTPS URL, or the name of a hook. */
         static Check parse(String text) {
             try {
-                if (text.toLowerCase(Locale.ROOT).matches("https?://[^@/]+(/.*)?")
-                        && new URI(text).getHost() != null) {
-                    return new Url(new URI(text));
+                if (text.matches("(?i)https?://[\\w.:\\[\\]-]+([/?][\\w.~:/?@!$&'()*+,;=%-]*)?")) {
+                    return new Url(text);
                 }
                 if (text.matches("([^/]*:)?\\d+")) {
                     return new Port(
@@ -86,7 +82,7 @@ public record PlanStep(
                 }
                 BackupRules.requireProgram(text);
                 return new Hook(text);
-            } catch (URISyntaxException | FormatException e) {
+            } catch (FormatException e) {
                 throw new FormatException(
                         "check",
                         text,

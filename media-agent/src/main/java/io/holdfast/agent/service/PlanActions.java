@@ -9,16 +9,10 @@ import io.holdfast.agent.proto.v1.ActionReply;
 import io.holdfast.agent.stream.HookRunner;
 import io.holdfast.common.ErrorText;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.FormatException;
 import io.holdfast.standard.PlanStep.Check;
 import io.holdfast.standard.TimeSpan;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
-import java.net.HttpURLConnection;
-import java.net.InetSocketAddress;
-import java.net.Proxy;
-import java.net.Socket;
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -28,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 /** Runs the hooks and checks of recovery plans, and starts and stops their guests. Thread-safe. */
 final class PlanActions {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
-    private static final int PROBE_TIMEOUT_MILLIS = 5_000;
+
     private static final int MAX_REMEMBERED = 1_000;
 
     private final Path home;
@@ -60,7 +54,7 @@ final class PlanActions {
                     .setSucceeded(true)
                     .setMessage(order.getDryRun() ? preview(order) : perform(order))
                     .build();
-        } catch (IOException | InterruptedException | FormatException e) {
+        } catch (IOException | InterruptedException | IllegalArgumentException e) {
             return ActionReply.newBuilder().setMessage(ErrorText.of(e)).build();
         }
     }
@@ -104,7 +98,11 @@ final class PlanActions {
         long began = System.nanoTime();
         while (true) {
             try {
-                probe(check, order, timeout);
+                switch (check) {
+                    case Check.Hook _ -> runHook(order, timeout);
+                    case Check.Port(Endpoint endpoint) -> ApplicationProbe.connect(endpoint);
+                    case Check.Url(String url) -> ApplicationProbe.get(url);
+                }
                 return;
             } catch (IOException e) {
                 long elapsed = System.nanoTime() - began;
@@ -115,34 +113,6 @@ final class PlanActions {
                             e);
                 }
                 Thread.sleep(POLL_INTERVAL.plusNanos(elapsed / 50));
-            }
-        }
-    }
-
-    private void probe(Check check, ActionOrder order, Duration timeout) throws IOException {
-        switch (check) {
-            case Check.Hook _ -> runHook(order, timeout);
-            case Check.Port(Endpoint endpoint) -> {
-                try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-                    socket.connect(
-                            new InetSocketAddress(endpoint.host(), endpoint.port().orElseThrow()),
-                            PROBE_TIMEOUT_MILLIS);
-                }
-            }
-            case Check.Url(URI uri) -> {
-                HttpURLConnection connection =
-                        (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
-                try {
-                    connection.setInstanceFollowRedirects(false);
-                    connection.setConnectTimeout(PROBE_TIMEOUT_MILLIS);
-                    connection.setReadTimeout(PROBE_TIMEOUT_MILLIS);
-                    int status = connection.getResponseCode();
-                    if (status < 200 || status >= 400) {
-                        throw new IOException("HTTP status " + status);
-                    }
-                } finally {
-                    connection.disconnect();
-                }
             }
         }
     }

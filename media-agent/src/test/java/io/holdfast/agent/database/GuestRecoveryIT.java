@@ -344,6 +344,7 @@ class GuestRecoveryIT extends LibvirtMachine {
         guest("deaf", BIOS, "");
         sh("virsh destroy deaf");
         GuestPower.shutDown(home, "deaf", Duration.ZERO, QUIET);
+        GuestPower.shutDown(home, "nobody", Duration.ZERO, QUIET);
         GuestPower.start(home, "deaf", QUIET);
         GuestPower.start(home, "deaf", QUIET);
 

@@ -10,10 +10,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.piece.WarmCopy;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.service.AgentFixture;
+import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.common.Waits;
 import java.io.IOException;
 import java.time.Instant;

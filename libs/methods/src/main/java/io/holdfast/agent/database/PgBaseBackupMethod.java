@@ -1,8 +1,8 @@
 package io.holdfast.agent.database;
 
 import io.holdfast.agent.method.Parameters;
-import io.holdfast.agent.piece.WarmCopy;
 import io.holdfast.agent.stream.StreamMethod;
+import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.RestoreFlags;
 import io.holdfast.transport.wire.RpcErrors;

@@ -2,8 +2,8 @@ package io.holdfast.agent.database;
 
 import io.holdfast.agent.files.FreeSpaceCheck;
 import io.holdfast.agent.piece.JobFailed;
-import io.holdfast.agent.piece.WarmCopy;
 import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.RestoreFlags;
 import java.io.IOException;

@@ -5,6 +5,7 @@ import io.holdfast.agent.piece.JobMonitor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 
 /** Starts and shuts down the libvirt guests of this host. */
 public final class GuestPower {
@@ -14,15 +15,19 @@ public final class GuestPower {
     private GuestPower() {}
 
     /**
-     * Asks a guest to shut down, and waits until it is off. Never forces it off.
+     * Asks a guest to shut down, and waits until it is off. Never forces it off. A guest that is not defined, as on a new host, is off.
      *
      * @param home the agent's folder
-     * @throws JobFailed if there is no such guest, or it still runs after the timeout
+     * @throws JobFailed if it still runs after the timeout
      */
     public static void shutDown(Path home, String name, Duration timeout, JobMonitor monitor)
             throws IOException {
         LibvirtHost host = new LibvirtHost(home);
-        String uuid = host.requireGuestUuid(name);
+        Optional<String> defined = host.findGuestUuid(name);
+        if (defined.isEmpty()) {
+            return;
+        }
+        String uuid = defined.get();
         long start = System.nanoTime();
         Duration nextRequest = Duration.ZERO;
         while (host.isActive(uuid)) {

@@ -1,8 +1,8 @@
 package io.holdfast.agent.disk;
 
 import io.holdfast.agent.piece.JobFailed;
-import io.holdfast.agent.piece.WarmCopy;
 import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
 import io.holdfast.standard.Identifier;

@@ -1,9 +1,9 @@
 package io.holdfast.agent.disk;
 
 import io.holdfast.agent.files.FreeSpaceCheck;
-import io.holdfast.agent.piece.WarmCopy;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StoredImage;
+import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.standard.Sha256;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.holdfast.agent.files;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceReader;
-import io.holdfast.agent.piece.WarmCopy;
+import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Timestamp;

@@ -1,5 +1,7 @@
-package io.holdfast.agent.piece;
+package io.holdfast.agent.stream;
 
+import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.common.DurableFile;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.FormatException;
