@@ -26,7 +26,7 @@ final class PlanAccess {
     }
 
     static PlanRun controlPlan(ClientScope scope, PlanApi.PlanControl request) {
-        PlanRun run = scope.api().planRun(request.run());
+        PlanRun run = RunStore.require(scope.state(), request.run()).run();
         return authorize(scope, run.request(), run.clients()).controlPlan(request);
     }
 
@@ -54,13 +54,18 @@ final class PlanAccess {
     }
 
     static PlanRun planRun(ClientScope scope, UUID id) {
-        PlanRun run = scope.api().planRun(id);
-        var _ = scope.require(containsAll(scope, run.clients()), "run " + id);
-        return run;
+        return forRun(scope, id).planRun(id);
+    }
+
+    private static NodeApi forRun(ClientScope scope, UUID id) {
+        return scope.require(
+                scope.isClusterWide()
+                        || containsAll(scope, RunStore.require(scope.state(), id).run().clients()),
+                "run " + id);
     }
 
     static List<PlanApi.GuestScreen> planScreens(ClientScope scope, UUID id) {
-        return scope.api().planScreens(planRun(scope, id).id());
+        return forRun(scope, id).planScreens(id);
     }
 
     static List<PlanApi.PlanReadiness> plans(ClientScope scope) {

@@ -8,11 +8,16 @@ import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.Level;
+import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.PlanApi;
+import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.client.SignedRequest;
 import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.plans.RunPlanner;
+import io.holdfast.node.plans.RunStore;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.state.ClientOwnership;
@@ -25,6 +30,8 @@ import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.GroupResource;
 import io.holdfast.standard.OwnerResource;
+import io.holdfast.standard.PlanResource;
+import io.holdfast.standard.PlanStep;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.Uuid7;
@@ -62,6 +69,7 @@ final class AccessFixture implements ApprovalClusterAccess {
                     1,
                     List.of());
 
+    static final UUID RUN = new UUID(9, 5);
     final TestCluster cluster = TestCluster.create();
     final FakeNodeApi fake = new FakeNodeApi("l1", "ACTIVE", true);
     final List<String> reached = new ArrayList<>();
@@ -104,6 +112,21 @@ final class AccessFixture implements ApprovalClusterAccess {
                         Map.of("via", "slack"),
                         Optional.empty(),
                         Map.of("sealed.00.l1", "c2VjcmV0")));
+    }
+
+    static PlanApi.PlanStart planStart(String plan, String to) {
+        return new PlanApi.PlanStart(RUN, plan, false, to, false, null, true, false, null);
+    }
+
+    /** Adds a plan with one client, named like it, and a run of it. */
+    void addPlanWithRun(String client) {
+        PlanStep step = PlanStep.of("all", List.of(PlanStep.Member.parse(client)));
+        cluster.put(
+                new PlanResource(client, List.of(step), false, Optional.empty())
+                        .toResource(new UUID(9, 4)));
+        PlanRun run =
+                RunPlanner.plan(cluster.lookup(), planStart(client, null), "ada", Moment.of(1));
+        cluster.apply(new RunStore.Stored(run, StateCommand.MUST_NOT_EXIST).update(run));
     }
 
     /** Makes finance the owner of www, with this one person. */

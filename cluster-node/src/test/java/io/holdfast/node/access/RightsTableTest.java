@@ -10,6 +10,7 @@ import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.rest.FakeNodeApi;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
 import java.lang.reflect.Method;
@@ -20,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -66,6 +68,7 @@ class RightsTableTest {
 
     @Test
     void everyCallIsForWhomTheTableSays() throws Exception {
+        fixture.addPlanWithRun("www");
         List<String> found = new ArrayList<>();
         for (Method method : NodeApi.class.getMethods()) {
             Apis.Call call =
@@ -104,6 +107,25 @@ class RightsTableTest {
                                 .filter(line -> line.matches("\\| (GET|POST|PUT|DELETE) .*")))
                 .as("ROLES.md; the rows as found are in %s", table)
                 .containsExactlyInAnyOrderElementsOf(found);
+    }
+
+    @Test
+    void aMoveTakesTheRightToSwitchOverAndAWarmStandInTheRightToRestore() {
+        fixture.addPlanWithRun("www");
+        fixture.assertForbidden(
+                () ->
+                        fixture.person("bob", "restore-operator")
+                                .startPlan(AccessFixture.planStart("www", "dr")),
+                "bob");
+        fixture.cluster.set(AccessFixture.WWW, Map.of("drAddress", "127.50.4.24:3456"));
+        Resource cold = fixture.view("client", "www").toResource();
+        Map<String, String> info = new HashMap<>(cold.info());
+        info.put(ClientResource.WARM_KEY, "true");
+        fixture.assertForbidden(
+                () ->
+                        fixture.person("eve", "backup-operator")
+                                .putResource(ResourceView.of(cold.withInfo(info), -1)),
+                "stand-in of");
     }
 
     private String row(Apis.Call call, String variant) {
@@ -188,7 +210,12 @@ class RightsTableTest {
             case "UUID" ->
                     name.equals("cancelJob")
                             ? asked
-                            : name.matches("hold|ids") ? AccessFixture.HOLD : AccessFixture.WWW;
+                            : name.matches("run|planRun|planScreens")
+                                    ? AccessFixture.RUN
+                                    : name.matches("hold|ids")
+                                            ? AccessFixture.HOLD
+                                            : AccessFixture.WWW;
+            case "PlanStart" -> AccessFixture.planStart("www", null);
             case "String" -> "www";
             case "int" -> 1;
             case "long" -> 1L;

@@ -8,30 +8,50 @@ import org.jspecify.annotations.Nullable;
 public interface PlanApi {
     /** Starts a run or a test, and returns at once. Repeating the request returns the same run. */
     @Route("POST /plans/runs")
-    PlanRun startPlan(PlanStart request);
+    default PlanRun startPlan(PlanStart request) {
+        throw unsupported();
+    }
 
     /** The runs and tests that the cluster state keeps, newest first. */
     @Route("GET /plans/runs")
-    List<PlanRun> planRuns();
+    default List<PlanRun> planRuns() {
+        throw unsupported();
+    }
 
     @Route("GET /plans/runs/{id}")
-    PlanRun planRun(UUID id);
+    default PlanRun planRun(UUID id) {
+        throw unsupported();
+    }
 
     /** Retries or skips what has stopped a run, or cancels a run. */
     @Route("POST /plans/control")
-    PlanRun controlPlan(PlanControl request);
+    default PlanRun controlPlan(PlanControl request) {
+        throw unsupported();
+    }
 
     /** The screens of a test's guests. */
     @Route("GET /plans/runs/{id}/screens")
-    List<GuestScreen> planScreens(UUID id);
+    default List<GuestScreen> planScreens(UUID id) {
+        throw unsupported();
+    }
 
     /** Each plan with what stands between it and a quick recovery; includes the plan {@code critical}. */
     @Route("GET /plans")
-    List<PlanReadiness> plans();
+    default List<PlanReadiness> plans() {
+        throw unsupported();
+    }
 
     /** Updates the warm copies of a client now. Returns the ids of the jobs. */
     @Route("POST /plans/warm")
-    WarmJobs warm(WarmRequest request);
+    default WarmJobs warm(WarmRequest request) {
+        throw unsupported();
+    }
+
+    /** The defaults keep an earlier implementation of {@link NodeApi} compiling. */
+    private static ApiException unsupported() {
+        return ApiException.notFound(
+                "This implementation has no recovery plans", "Ask a node of release 0.4");
+    }
 
     /**
      * A request for a run.

@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param by the operator who started it, or {@code schedule}
  * @param site where the clients are to run
- * @param from the site that was active at its start
+ * @param epoch in which it runs; only its own switchover changes that
  * @param tasks in the order of their stages
  */
 public record PlanRun(
         PlanApi.PlanStart request,
         String by,
         String site,
-        String from,
+        String epoch,
         State state,
         Moment started,
         @Nullable Moment ended,
@@ -198,6 +198,10 @@ public record PlanRun(
     }
 
     public PlanRun with(State next, @Nullable Moment end, List<Task> nextTasks) {
-        return new PlanRun(request, by, site, from, next, started, end, stages, nextTasks);
+        return new PlanRun(request, by, site, epoch, next, started, end, stages, nextTasks);
+    }
+
+    public PlanRun inEpoch(String next) {
+        return new PlanRun(request, by, site, next, state, started, ended, stages, tasks);
     }
 }

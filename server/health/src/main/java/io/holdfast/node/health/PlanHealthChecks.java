@@ -29,11 +29,12 @@ public final class PlanHealthChecks {
             String plan = run.request().plan();
             if (run.state() == PlanRun.State.STOPPED) {
                 facts.add(
-                        fact(
+                        Fact.stated(
                                 "plan-stopped",
-                                run,
+                                "plan " + plan,
                                 "The run of plan %s has stopped. %s"
-                                        .formatted(plan, firstFailure(run))));
+                                        .formatted(plan, firstFailure(run)),
+                                "holdfast plan runs " + run.id()));
             } else if (run.request().test()
                     && run.state().hasEnded()
                     && run.state() != PlanRun.State.CANCELLED
@@ -66,8 +67,7 @@ public final class PlanHealthChecks {
         String plan = test.request().plan();
         if (test.state() == PlanRun.State.FAILED) {
             return Optional.of(
-                    fact(
-                            "plan-test",
+                    failedTest(
                             test,
                             "The last test of plan %s has failed. %s"
                                     .formatted(plan, firstFailure(test))));
@@ -75,8 +75,7 @@ public final class PlanHealthChecks {
         return IntStream.range(0, test.stages().size())
                 .filter(test::missesRto)
                 .mapToObj(stage ->
-                        fact(
-                                "plan-test",
+                        failedTest(
                                 test,
                                 "In the last test of plan %s, step '%s' has missed its RTO"
                                         .formatted(plan, test.stages().get(stage).name())))
@@ -91,8 +90,11 @@ public final class PlanHealthChecks {
                 .orElse("");
     }
 
-    private static Fact fact(String kind, PlanRun run, String message) {
+    private static Fact failedTest(PlanRun run, String message) {
         return Fact.stated(
-                kind, "plan " + run.request().plan(), message, "holdfast plan runs " + run.id());
+                "plan-test",
+                "plan " + run.request().plan(),
+                message,
+                "holdfast plan runs " + run.id());
     }
 }

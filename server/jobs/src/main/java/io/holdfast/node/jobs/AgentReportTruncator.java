@@ -31,6 +31,8 @@ public final class AgentReportTruncator {
     /** Small, because the cluster state stores the methods and the agent's version with every job. */
     private static final int MAX_METHODS_CHARS = 150;
 
+    private static final int MAX_SCREEN_BYTES = 48 << 10;
+
     private static final int MAX_VERSION_CHARS = 20;
 
     /** Matches the number of mount points that an agent reports at most. */
@@ -107,6 +109,9 @@ public final class AgentReportTruncator {
     static Outcome truncate(Outcome outcome, String prefix) {
         String message = truncate(outcome.getMessage());
         Outcome.Builder truncated = outcome.toBuilder().clearSourceFiles().clearImported();
+        if (outcome.getScreen().size() > MAX_SCREEN_BYTES) {
+            truncated.clearScreen();
+        }
         // One count per source.
         outcome.getSourceFilesList().stream()
                 .limit(ClientResource.MOST_SOURCES)

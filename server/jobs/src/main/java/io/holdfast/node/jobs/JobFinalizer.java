@@ -29,6 +29,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
+import io.holdfast.standard.RestoreFlags;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TagRule;
 import io.holdfast.standard.TimeSpan;
@@ -88,7 +89,11 @@ final class JobFinalizer {
                 shrunk.isEmpty()
                         ? withRestoreWarnings(job, reported)
                         : withSourceWarnings(job, reported, shrunk);
-        progressTracker.recordOutcome(job.id(), outcome);
+        progressTracker.recordOutcome(
+                job.id(),
+                job.level().equals(RestoreFlags.TEST)
+                        ? outcome
+                        : outcome.toBuilder().clearScreen().build());
         JobState state =
                 switch (outcome.getState()) {
                     case COMPLETED -> JobState.COMPLETE;

@@ -139,8 +139,16 @@ public final class NamedSourcePlanner {
         return !isMadeAt(row, machine)
                 || dumped.filter(input ->
                                 !serverKey(input).equals(serverKey(output))
-                                        || isOtherMethod(input, output))
+                                        || isOtherMethod(input, output)
+                                        || isOtherBaseServer(input, output))
                         .isPresent();
+    }
+
+    /** A base backup's server is named by the location, unless that is a new folder. */
+    private static boolean isOtherBaseServer(Identifier input, Identifier output) {
+        return WalSource.isBase(Source.place(output))
+                && !output.location().startsWith("/")
+                && !output.location().equals(input.location());
     }
 
     /** Whether a backup was made by its client's machine at a site. */

@@ -1,5 +1,6 @@
 package io.holdfast.node.plans;
 
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Audit;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
@@ -8,16 +9,20 @@ import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Uuid7;
+import io.holdfast.transport.wire.RemoteException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The parts of the leader through which plans and warm stand-ins act.
@@ -36,9 +41,23 @@ public record PlanContext(
         Consumer<Requests.Switchover> switchover,
         Audit audit,
         InstantSource clock) {
+    private static final Logger LOG = LoggerFactory.getLogger(PlanContext.class);
+
     void open(StateCommand.JobOpened job) {
         stateStore.submit(job, job.job().id());
         jobRunner.follow(job.job().id());
+    }
+
+    /** Asks a job's agent to stop it. */
+    void cancel(JobRecord job) {
+        try {
+            jobRunner.cancel(job);
+        } catch (RemoteException | ApiException e) {
+            LOG.info(
+                    "Job {} was cancelled, but its agent does not answer: {}",
+                    job.id(),
+                    e.getMessage());
+        }
     }
 
     long nowMicros() {

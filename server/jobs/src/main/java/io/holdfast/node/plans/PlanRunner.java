@@ -1,5 +1,6 @@
 package io.holdfast.node.plans;
 
+import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PlanApi;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,7 +70,7 @@ public final class PlanRunner implements Runnable {
         }
         for (RunStore.Stored stored : RunStore.all(state)) {
             try {
-                advance(stored, state.epoch().site());
+                advance(stored, state);
             } catch (ApiException e) {
                 LOG.info(
                         "Run {} continues in the next round: {}",
@@ -79,7 +81,7 @@ public final class PlanRunner implements Runnable {
         startScheduledTests(StateQueries.of(state));
     }
 
-    private void advance(RunStore.Stored stored, Site activeSite) {
+    private void advance(RunStore.Stored stored, ClusterState state) {
         UUID id = stored.run().id();
         if (stored.run().state().hasEnded()) {
             Optional.ofNullable(activeRuns.remove(id))
@@ -92,15 +94,18 @@ public final class PlanRunner implements Runnable {
             active.run = stored.run();
         }
         Moment now = context.now();
-        if (RunRules.isOvertaken(active.run, activeSite)) {
+        Optional<PlanRun> current = inEpochOf(state, active.run);
+        if (current.isEmpty()) {
+            cancelJobs(context, active.run);
             save(
                     active,
                     RunRules.cancel(
                             active.run,
-                            "Cancelled, because site " + activeSite.word() + " has become active",
+                            "Cancelled, because epoch " + state.epoch() + " has begun",
                             now));
             return;
         }
+        active.run = current.get();
         PlanRun next = RunRules.settle(withReadyTasksBegun(withResults(active), now), now);
         if (!next.equals(stored.run())
                 && (next.state() != stored.run().state()
@@ -115,6 +120,25 @@ public final class PlanRunner implements Runnable {
                 active.workers.computeIfAbsent(i, index -> TaskWorker.start(context, next, index));
             }
         }
+    }
+
+    /** For a run that may have no workers here. A failover ends its jobs in the cluster state, but a guest's test would go on and hold the warm copy. */
+    private static void cancelJobs(PlanContext context, PlanRun run) {
+        run.tasks().stream()
+                .filter(task -> task.state() == TaskState.RUNNING)
+                .flatMap(task -> Stream.ofNullable(task.progress().job()))
+                .flatMap(id -> context.stateStore().state().job(id).stream())
+                .forEach(job ->
+                        Thread.ofVirtual()
+                                .name("cancel-" + job.id())
+                                .start(() -> context.cancel(job)));
+    }
+
+    private static Optional<PlanRun> inEpochOf(ClusterState state, PlanRun run) {
+        return RunRules.inEpoch(
+                run,
+                state.epoch(),
+                state.epochs().getLast().change().kind() == EpochChangeKind.PLANNED);
     }
 
     private static int lastBegunStage(PlanRun run) {
@@ -245,7 +269,7 @@ public final class PlanRunner implements Runnable {
             PlanRun other = rival.run();
             boolean yields = other.request().test() || other.state() == PlanRun.State.STOPPED;
             if (!(run.changesClients() && yields)
-                    && !RunRules.isOvertaken(other, queries.activeSite())) {
+                    && inEpochOf(queries.state(), other).isPresent()) {
                 throw ApiException.refused(
                         "A %s of plan %s has some of these clients, and has not ended"
                                 .formatted(other.noun(), other.request().plan()),
@@ -254,6 +278,7 @@ public final class PlanRunner implements Runnable {
             }
         }
         for (RunStore.Stored rival : rivals) {
+            cancelJobs(context, rival.run());
             context.stateStore()
                     .submit(
                             new RunStore.Stored(rival.run(), StateCommand.ANY_VERSION)

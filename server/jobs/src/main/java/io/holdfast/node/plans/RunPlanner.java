@@ -10,6 +10,7 @@ import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.PlanStep;
 import io.holdfast.standard.Site;
@@ -120,7 +121,7 @@ public final class RunPlanner {
                 stored,
                 by,
                 site.word(),
-                queries.activeSite().word(),
+                queries.state().epoch().toString(),
                 PlanRun.State.RUNNING,
                 now,
                 null,
@@ -157,6 +158,11 @@ public final class RunPlanner {
 
     /** Prepares the idle machines while the others work, then stops those, and backs them up. */
     private void addMove() {
+        if (queries.state().replicationStatus().mode() != ReplicationStatus.Mode.SYNC) {
+            throw ApiException.refused(
+                    "A move needs both sites in SYNC; nothing was stopped",
+                    "Wait for that: holdfast status");
+        }
         addHooksInReverse(Kind.STOP, _ -> site, this::moves);
         addHooksInReverse(Kind.SHUTDOWN, _ -> site, this::moves);
         List<Plans.Target> moving = allTargets().filter(this::moves).toList();

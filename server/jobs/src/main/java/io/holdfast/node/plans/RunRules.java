@@ -8,7 +8,7 @@ import io.holdfast.node.api.PlanRun.Kind;
 import io.holdfast.node.api.PlanRun.State;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
-import io.holdfast.standard.Site;
+import io.holdfast.standard.Epoch;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -34,6 +34,9 @@ public final class RunRules {
         List<Task> open = tasks.stream().filter(task -> !letsPass(run, task)).toList();
         if (run.state() != State.RUNNING || open.isEmpty()) {
             return List.of();
+        }
+        if (open.getFirst().kind() == Kind.BACKUP && has(run, TaskState.COPYING)) {
+            return List.of(); // that machine is not in service yet
         }
         int stage = open.getFirst().stage();
         Map<String, Kind> firstOpenKind = new HashMap<>();
@@ -86,16 +89,22 @@ public final class RunRules {
         return run.tasks().stream().anyMatch(task -> task.state() == state);
     }
 
-    /** Whether the active site is one that the run did not expect, as after a failover. */
-    static boolean isOvertaken(PlanRun run, Site active) {
-        Optional<Task> switchover =
-                run.tasks().stream().filter(task -> task.kind() == Kind.SWITCHOVER).findFirst();
-        if (switchover.isEmpty()
-                || !run.changesClients()
-                || switchover.get().state() == TaskState.WAITING) {
-            return !active.word().equals(run.from());
-        }
-        return switchover.get().state().letsPass() && !active.word().equals(run.site());
+    /**
+     * Carries a run over its own switchover. Empty after any other change of epoch, such as a failover or {@code recover}, since the
+     * machines may then have data that the run does not know of.
+     */
+    static Optional<PlanRun> inEpoch(PlanRun run, Epoch epoch, boolean isPlanned) {
+        boolean isOwn =
+                isPlanned
+                        && run.changesClients()
+                        && epoch.site().word().equals(run.site())
+                        && run.tasks().stream()
+                                .anyMatch(task ->
+                                        task.kind() == Kind.SWITCHOVER
+                                                && (task.state() == TaskState.RUNNING
+                                                        || task.state() == TaskState.FAILED));
+        return Optional.of(run.inEpoch(epoch.toString()))
+                .filter(next -> isOwn || next.epoch().equals(run.epoch()));
     }
 
     /** @throws ApiException if the run is in no state for it */

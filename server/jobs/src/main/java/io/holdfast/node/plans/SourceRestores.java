@@ -137,6 +137,12 @@ final class SourceRestores {
         return new StateCommand.JobOpened(job, "restore", client.id(), level);
     }
 
+    static boolean shipsWalOf(JobRecord job, String source) {
+        return job.isLogShipping()
+                && WalSource.isBase(source)
+                && Source.place(JobPlanner.input(job)).equals(WalSource.of(source));
+    }
+
     /** Whether a job updates a warm copy of this source. */
     static boolean isWarmUpdateOf(JobRecord job, String source) {
         if (!job.isRestore() || !job.level().equals(RestoreFlags.WARM)) {

@@ -7,6 +7,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PlanRun;
@@ -28,6 +29,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Job;
@@ -37,7 +39,6 @@ import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
 import io.holdfast.standard.WalSource;
-import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
 import java.time.Instant;
@@ -63,7 +64,6 @@ final class TaskWorker {
     private static final Duration MAX_OUTAGE = Duration.ofSeconds(90);
 
     private static final int MAX_MESSAGE_CHARS = 400;
-    private static final int MAX_SCREEN_BYTES = 48 << 10;
 
     private final PlanContext context;
     private final PlanRun run;
@@ -125,22 +125,11 @@ final class TaskWorker {
             report(result.state(), result.message());
         } catch (InterruptedException e) {
             if (cancelled && progress.state() == TaskState.RUNNING) {
-                job().filter(job -> job.state() == JobState.OPEN).ifPresent(this::cancelJob);
+                job().filter(job -> job.state() == JobState.OPEN).ifPresent(context::cancel);
             }
         } catch (RuntimeException e) {
             LOG.error("Task {} of run {} has failed", index, run.id(), e);
             report(TaskState.FAILED, "This is a bug in holdfast; the node's log says more: " + e);
-        }
-    }
-
-    private void cancelJob(JobRecord job) {
-        try {
-            context.jobRunner().cancel(job);
-        } catch (RemoteException e) {
-            LOG.info(
-                    "Job {} was cancelled, but its agent does not answer: {}",
-                    job.id(),
-                    e.getMessage());
         }
     }
 
@@ -180,7 +169,7 @@ final class TaskWorker {
 
     private void sleep(Duration time) throws InterruptedException {
         Thread.sleep(time);
-        if (cancelled || !owner.isAlive()) {
+        if ((cancelled && progress.state() != TaskState.COPYING) || !owner.isAlive()) {
             throw new InterruptedException();
         }
     }
@@ -331,9 +320,7 @@ final class TaskWorker {
             confirm(client);
         }
         Outcome outcome = context.progressTracker().viewFromMemory(id).outcome();
-        if (outcome != null
-                && !outcome.getScreen().isEmpty()
-                && outcome.getScreen().size() <= MAX_SCREEN_BYTES) {
+        if (outcome != null && !outcome.getScreen().isEmpty()) {
             context.stateStore()
                     .submit(RunStore.putScreen(run, index, outcome.getScreen().toByteArray()));
         }
@@ -376,21 +363,15 @@ final class TaskWorker {
         List<JobRecord> open =
                 context.stateStore().state().jobsOf(client.id()).stream()
                         .filter(job -> job.state() == JobState.OPEN)
-                        .filter(job -> shipsWalOf(job, source))
+                        .filter(job -> SourceRestores.shipsWalOf(job, source))
                         .toList();
-        open.forEach(this::cancelJob);
+        open.forEach(context::cancel);
         if (!open.isEmpty()
                 || (WalSource.isBase(source) && context.isWalUnlisted().test(client.id()))) {
             throw ApiException.unavailable(
                     "The newest WAL is not listed yet",
                     "See whether the storage answers: holdfast status");
         }
-    }
-
-    private static boolean shipsWalOf(JobRecord job, String source) {
-        return job.isLogShipping()
-                && WalSource.isBase(source)
-                && Source.place(JobPlanner.input(job)).equals(WalSource.of(source));
     }
 
     private List<CatalogRecord> backups(Client client) {
@@ -543,13 +524,22 @@ final class TaskWorker {
                                     + job.message());
         }
         // A restore would pass over such a backup, and take an earlier one.
-        return job.row()
-                        .filter(row ->
-                                !JobRecord.hasAllSources(row)
-                                        || row.optional().containsKey(JobRecord.LEFT_OUT_KEY))
-                        .isPresent()
+        return job.row().filter(this::lacksDataOfRun).isPresent()
                 ? Result.failed("The last backup is incomplete: " + job.message())
                 : job.state().isComplete() ? Result.done("") : Result.failed(job.message());
+    }
+
+    private boolean lacksDataOfRun(CatalogRecord backup) {
+        List<String> lacks = BackupFacts.of(backup).lacks();
+        return backup.optional().containsKey(JobRecord.LEFT_OUT_KEY)
+                || run.tasks().stream()
+                        .filter(other ->
+                                other.kind() == Kind.RESTORE
+                                        && backup.client().equals(other.client()))
+                        .anyMatch(restore ->
+                                lacks.stream()
+                                        .anyMatch(source ->
+                                                ClientResource.overlap(source, restore.subject())));
     }
 
     private void openBackup(Client client) {
@@ -580,7 +570,7 @@ final class TaskWorker {
             List<JobRecord> jobs =
                     context.stateStore().state().jobsOf(client.id()).stream()
                             .filter(job ->
-                                    shipsWalOf(job, task.subject())
+                                    SourceRestores.shipsWalOf(job, task.subject())
                                             && JobMachine.siteOf(job, client.view()) == machine)
                             .toList();
             if (jobs.isEmpty()) {
@@ -599,7 +589,7 @@ final class TaskWorker {
                                     .progress()
                                     .getCoveredSecond()
                             > since / 1_000_000) {
-                cancelJob(job); // it stores the rest, and completes
+                context.cancel(job); // it stores the rest, and completes
                 shipper = Optional.of(job.id());
             }
             sleep(POLL_INTERVAL);

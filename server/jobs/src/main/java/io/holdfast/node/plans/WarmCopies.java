@@ -30,6 +30,9 @@ public final class WarmCopies {
     private static final Duration FIRST_RETRY_DELAY = Duration.ofSeconds(10);
     private static final int MAX_RETRY_DOUBLINGS = 9;
 
+    /** Longer than the pause between two jobs that ship WAL. */
+    private static final Duration MAX_WAL_PAUSE = Duration.ofMinutes(2);
+
     private final StateQueries queries;
     private final Client client;
     private final long nowMicros;
@@ -76,8 +79,26 @@ public final class WarmCopies {
 
     /** The newest backup that may be applied: clean, protected, confirmed, and with the whole source. */
     Optional<RecoveryPoint> wanted(String source) {
-        return choose(source, JobRecord::isProtected, BackupQuery.at(nowMicros).clean())
+        BackupQuery clean = BackupQuery.at(nowMicros).clean();
+        // While WAL is shipped, a newer base backup is awaited as part of it. Applied alone, it
+        // would rebuild the copy.
+        return choose(
+                        source,
+                        job -> job.isProtected() && job.isLogShipping() && isShipping(source),
+                        clean)
+                .or(() -> choose(source, JobRecord::isProtected, clean))
                 .filter(point -> !point.isIncomplete());
+    }
+
+    private boolean isShipping(String source) {
+        return jobs.stream()
+                .filter(job -> SourceRestores.shipsWalOf(job, source))
+                .limit(1)
+                .anyMatch(job ->
+                        job.state() == JobState.OPEN
+                                || (job.state().isComplete()
+                                        && nowMicros - job.endedMicros()
+                                                < Micros.of(MAX_WAL_PAUSE)));
     }
 
     private Optional<RecoveryPoint> choose(
@@ -196,7 +217,9 @@ public final class WarmCopies {
             return "";
         }
         return facts.label() == BackupLabel.GOOD
-                ? "the newest backup is not protected yet"
+                ? isShipping(source)
+                        ? "it follows the shipped WAL each hour"
+                        : "the newest backup is not protected yet"
                 : "the newest backup is " + facts.labelWords();
     }
 }

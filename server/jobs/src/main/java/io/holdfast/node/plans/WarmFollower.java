@@ -110,6 +110,7 @@ public final class WarmFollower {
             SourceRestores.Purpose purpose) {
         UUID id = context.newId();
         context.open(SourceRestores.open(queries, client, Site.DR, point, purpose, true, id));
+        context.jobRunner().failFast(id); // stand-ins that are off must not hold the few slots
         return id;
     }
 }

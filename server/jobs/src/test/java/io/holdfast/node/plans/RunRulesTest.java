@@ -9,7 +9,7 @@ import io.holdfast.node.api.PlanRun.Kind;
 import io.holdfast.node.api.PlanRun.State;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
-import io.holdfast.standard.Site;
+import io.holdfast.standard.Epoch;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -26,7 +26,8 @@ class RunRulesTest {
                 new PlanApi.PlanStart(
                         UUID.randomUUID(), "shop", test, null, false, null, false, false, null);
         List<PlanRun.Stage> stages = Collections.nCopies(3, new PlanRun.Stage("step", null));
-        return new PlanRun(request, "ada", "dr", "local", State.RUNNING, NOW, null, stages, tasks);
+        return new PlanRun(
+                request, "ada", "dr", "1.local", State.RUNNING, NOW, null, stages, tasks);
     }
 
     private static Task task(int stage, Kind kind, String client) {
@@ -116,9 +117,13 @@ class RunRulesTest {
     void onlyItsOwnSwitchoverMayChangeTheActiveSite() {
         PlanRun run =
                 newRun(false, List.of(task(0, Kind.SWITCHOVER, ""), task(1, Kind.RESTORE, "a")));
-        assertThat(RunRules.isOvertaken(run, Site.DR)).isTrue();
-        assertThat(RunRules.isOvertaken(with(run, 0, TaskState.RUNNING), Site.DR)).isFalse();
-        assertThat(RunRules.isOvertaken(with(run, 0, TaskState.DONE), Site.DR)).isFalse();
-        assertThat(RunRules.isOvertaken(with(run, 0, TaskState.DONE), Site.LOCAL)).isTrue();
+        Epoch next = Epoch.parse("2.dr");
+        assertThat(RunRules.inEpoch(run, Epoch.parse("1.local"), false)).contains(run);
+        assertThat(RunRules.inEpoch(run, next, true)).isEmpty();
+        assertThat(RunRules.inEpoch(with(run, 0, TaskState.RUNNING), next, false)).isEmpty();
+        PlanRun moved = RunRules.inEpoch(with(run, 0, TaskState.RUNNING), next, true).orElseThrow();
+        assertThat(RunRules.inEpoch(with(moved, 0, TaskState.DONE), next, true)).isPresent();
+        assertThat(RunRules.inEpoch(with(moved, 0, TaskState.DONE), Epoch.parse("4.dr"), true))
+                .isEmpty();
     }
 }
