@@ -45,6 +45,9 @@ final class ClientModel {
     private Site lastBackedUp = Site.LOCAL;
     private boolean newKeys;
 
+    /** Whether the stand-in's server is a warm copy, which does not run. */
+    private boolean hasWarmDatabase;
+
     ClientModel(Model model, Client id) {
         this.model = model;
         this.id = id;
@@ -55,7 +58,7 @@ final class ClientModel {
     }
 
     boolean isUp() {
-        return exists() && running;
+        return exists() && running && !(hasWarmDatabase && machine() == Site.DR);
     }
 
     /** The machine that the client's name refers to. */
@@ -77,6 +80,7 @@ final class ClientModel {
         added = model.newFact();
         running = true;
         newKeys = false;
+        hasWarmDatabase = false;
         machines.put(Site.DR, Data.INITIAL);
         machines.put(Site.LOCAL, Data.INITIAL.with(Set.of(model.nextNumber())));
     }
@@ -134,6 +138,17 @@ final class ClientModel {
         Data restored = newest().orElseThrow().data;
         machines.put(machine(), id.hasFiles() ? restored.with(data().writes()) : restored);
         inService = machine();
+    }
+
+    void warmStandIn() {
+        machines.put(Site.DR, data());
+        hasWarmDatabase = id.shipsWal();
+    }
+
+    void recoverByPlan() {
+        machines.put(machine(), newest().orElseThrow().data);
+        inService = machine();
+        hasWarmDatabase &= machine() != Site.DR;
     }
 
     void confirm() {

@@ -73,13 +73,13 @@ final class LiveClient {
         return client.id.shipsWal() ? List.of(what, "--until", "latest") : List.of(what);
     }
 
-    private Path folder() {
+    Path folder() {
         return client.id.shipsWal()
                 ? folderOf(client.machine())
                 : cluster.folder.resolve(client.id.toString());
     }
 
-    private Path folderOf(Site machine) {
+    Path folderOf(Site machine) {
         return cluster.folder.resolve(client.id + "-" + machine);
     }
 
@@ -133,8 +133,8 @@ final class LiveClient {
                             .resolve("postgres.conf");
             Files.writeString(
                     settings,
-                    "socket = %s\nport = 5432\nscratch = %s\n"
-                            .formatted(folderOf(machine), folderOf(machine)));
+                    "socket = %1$s\nport = 5432\nscratch = %1$s\ndata-directory = %1$s/data\n"
+                            .formatted(folderOf(machine)));
             Files.setPosixFilePermissions(settings, PosixFilePermissions.fromString("rw-------"));
         }
     }
@@ -162,27 +162,31 @@ final class LiveClient {
         Commands.delete(agentFolder(Site.LOCAL));
     }
 
-    private String agent(Site machine) {
+    String agent(Site machine) {
         return enrolledAs + "-" + machine;
     }
 
-    private Path agentFolder(Site machine) {
+    Path agentFolder(Site machine) {
         return cluster.launch.programs().agentConfig(agent(machine)).getParent();
     }
 
     void startAgent(Site machine) throws IOException {
         if (!cluster.processes.aliveNames().contains("agent-" + agent(machine))) {
-            // After a recovery, new folders are written beside the new operator's files.
-            Path written =
-                    agentFolder(machine)
-                            .getParent()
-                            .resolveSibling("operator/agents/" + agent(machine));
-            if (Files.exists(written)) {
-                Files.move(written, agentFolder(machine));
-            }
+            installAgent(machine);
             servers.configure(
                     kind, folder(), cluster.launch.programs().agentConfig(agent(machine)));
             cluster.launch.startAgent(agent(machine));
+        }
+    }
+
+    /** After a recovery, new folders are written beside the new operator's files. */
+    void installAgent(Site machine) throws IOException {
+        Path written =
+                agentFolder(machine)
+                        .getParent()
+                        .resolveSibling("operator/agents/" + agent(machine));
+        if (Files.exists(written)) {
+            Files.move(written, agentFolder(machine));
         }
     }
 
@@ -222,9 +226,17 @@ final class LiveClient {
         if (client.id.roams()) {
             awaitConnected();
         }
-        // --at tells backups apart only by the second.
+        awaitNextSecond();
+        record(backup, commands.eventually("backup", name, "--wait-for", "local", "--json").json());
+    }
+
+    /** {@code --at} tells backups apart only by the second. */
+    void awaitNextSecond() throws InterruptedException {
         Thread.sleep(Duration.between(Instant.now(), nextBackup));
-        JsonNode job = commands.eventually("backup", name, "--wait-for", "local", "--json").json();
+    }
+
+    /** Notes the job that has made a backup of the model. */
+    void record(Backup backup, JsonNode job) {
         Instant second =
                 Instant.parse(job.at("/started/iso").asText()).truncatedTo(ChronoUnit.SECONDS);
         stored.put(backup, new Stored(job.path("piece").asText(), second));

@@ -285,6 +285,46 @@ final class Operations {
                             };
                         }),
                 onClient(
+                        "warm",
+                        5,
+                        "write, back up, and let the stand-in follow that far",
+                        client ->
+                                client.isUp()
+                                        && client.id.hasStandIn()
+                                        && client.isConfirmed()
+                                        && !client.wasAttacked()
+                                        && client.model.is(Phase.NORMAL),
+                        client -> {
+                            client.write();
+                            // The second backup is checked for ransomware even after a change of
+                            // keys.
+                            List<Backup> backups = List.of(client.backUp(), client.backUp());
+                            client.warmStandIn();
+                            return run -> {
+                                run.live(client).write();
+                                for (Backup backup : backups) {
+                                    run.live(client).backUp(backup);
+                                }
+                                run.awaitStored();
+                                new LiveStandIn(run.live(client), run.cluster).warm();
+                            };
+                        }),
+                onClient(
+                        "plan",
+                        14,
+                        "recover a machine that has taken over by a plan",
+                        client ->
+                                client.exists()
+                                        && !client.isConfirmed()
+                                        && !client.model.is(Phase.SPLIT),
+                        client -> {
+                            client.recoverByPlan();
+                            Backup backup = client.backUp();
+                            return run ->
+                                    new LiveStandIn(run.live(client), run.cluster)
+                                            .recoverByPlan(backup);
+                        }),
+                onClient(
                         "confirm",
                         2,
                         "confirm a machine that has taken over, and back up",

@@ -42,6 +42,16 @@ record Postgres(Path folder) {
         }
     }
 
+    /** A shell script that does what {@link #start} does. */
+    String startScript() throws IOException {
+        return "#!/bin/sh\nexec setpriv --reuid=postgres --regid=postgres --init-groups --reset-env %s start -D %s -l %3$s/log -o \"-h '' -p 5432 -k %3$s\"\n"
+                .formatted(programs().resolve("pg_ctl"), data(), folder);
+    }
+
+    private static Path programs() throws IOException {
+        return Collections.max(MoreFiles.listFiles(VERSIONS)).resolve("bin");
+    }
+
     String sql(String statement) throws IOException {
         return run("psql", "-XqAt", "-h", folder, "-p", 5432, "-c", statement);
     }
@@ -57,7 +67,7 @@ record Postgres(Path folder) {
     }
 
     private static String run(String program, Object... arguments) throws IOException {
-        Path bin = Collections.max(MoreFiles.listFiles(VERSIONS)).resolve("bin");
+        Path bin = programs();
         return Commands.system(
                 "setpriv",
                 "--reuid=postgres",

@@ -213,7 +213,7 @@ enum SourceKind {
 
     private static final int GUEST_BLOCK = 16 << 10;
 
-    private static final String SELECT = "SELECT n FROM writes ORDER BY n";
+    static final String SELECT = "SELECT n FROM writes ORDER BY n";
 
     /** The value of {@code --source}. */
     abstract String source(Path folder);
