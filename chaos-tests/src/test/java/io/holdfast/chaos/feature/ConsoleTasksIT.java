@@ -47,7 +47,9 @@ class ConsoleTasksIT extends ConsoleFixture {
                 setRetention();
                 addAnAlert("http://127.0.0.1:" + receiver.getAddress().getPort());
                 readTheReport();
+                testAPlan();
                 takeOver();
+                runThePlan();
             });
         } finally {
             receiver.stop(0);
@@ -196,6 +198,34 @@ class ConsoleTasksIT extends ConsoleFixture {
 
     private List<String> reports() {
         return posted.stream().filter(body -> body.contains("Daily report")).toList();
+    }
+
+    private void runThePlan() {
+        browser.open("/takeover");
+        browser.await(browser.control("Run the plan"));
+        browser.look("plan-after-takeover");
+        browser.type("Type the name", "acme");
+        browser.press("Run the plan");
+        browser.await(browser.control("Skip it"));
+        browser.look("plan-stopped");
+        browser.press("Skip it");
+        browser.await(browser.page.getByText("complete with warnings"));
+        browser.open("/plans");
+        browser.look("plans-at-dr");
+    }
+
+    private void testAPlan() throws Exception {
+        Path plan =
+                Files.writeString(
+                        temp.resolve("shop.yaml"),
+                        "plans: {shop: {steps: [{name: database, restore: db1, start: missing}]}}");
+        holdfast(own("apply --yes -f " + plan));
+        browser.open("/plans");
+        browser.await("db1 is not warm");
+        browser.look("plans");
+        browser.press("Test now");
+        browser.await(browser.page.getByText("There is no program missing"));
+        browser.look("plan-test");
     }
 
     private void takeOver() throws Exception {

@@ -116,6 +116,13 @@ class RansomwareIT extends ConsoleFixture {
         browser.press("Continue");
         browser.page.locator("main button.primary:has-text('Restore')").click();
         browser.await(browser.control("See the job"));
+
+        browser.open("/clients/db1");
+        browser.press("Restore the last clean backup");
+        browser.field("Exactly as it was").check();
+        browser.press("Continue");
+        browser.await(browser.page.getByText("files and folders would be removed"));
+        browser.look("ransomware-exact");
         return target;
     }
 
