@@ -103,10 +103,17 @@ final class ClientFleet implements AutoCloseable {
     /** Starts every client's agents, and waits until they listen. */
     void start(List<Site> sites, int heapGigabytes)
             throws IOException, BenchFailed, InterruptedException {
+        start(sites, heapGigabytes, List.of());
+    }
+
+    /** @param wrapper a command that runs its remaining arguments, in the fleet's folder */
+    void start(List<Site> sites, int heapGigabytes, List<String> wrapper)
+            throws IOException, BenchFailed, InterruptedException {
         ProgramCommandLines programs = new ProgramCommandLines(folder.resolve("cluster"));
         for (Site site : sites) {
             for (int from = 0; from < size; from += TOGETHER) {
                 List<String> command = manyAgents(programs, heapGigabytes);
+                command.addAll(0, wrapper);
                 command.addAll(
                         List.of(
                                 programs.clusterFolder().toString(),

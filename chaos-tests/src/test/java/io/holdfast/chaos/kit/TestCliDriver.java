@@ -11,6 +11,7 @@ import io.holdfast.node.api.GcPlanView;
 import io.holdfast.node.api.GcView;
 import io.holdfast.node.api.HoldView;
 import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.RehearsalView;
@@ -38,6 +39,11 @@ public final class TestCliDriver extends CliDriver {
 
     public List<JobView> jobs() throws CommandFailed {
         return runJson(new TypeReference<>() {}, "jobs");
+    }
+
+    /** The newest run or test of a plan. */
+    public PlanRun lastPlanRun(String plan) throws CommandFailed {
+        return runJson(new TypeReference<>() {}, "plan", "runs", plan);
     }
 
     /** Applies all additions that only the returned site had. */
