@@ -113,8 +113,7 @@ final class FolderInProgress implements PartPieces.Unfinished {
         return node;
     }
 
-    void summarize(TreeSummary.Writer summary, Reference node, List<ManifestEntry> sorted)
-            throws IOException {
+    void summarize(TreeSummary.Writer summary, Reference node, List<ManifestEntry> sorted) {
         long offset =
                 summary.add(
                         sorted,

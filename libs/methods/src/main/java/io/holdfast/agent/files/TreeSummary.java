@@ -230,6 +230,9 @@ final class TreeSummary implements Closeable {
         private long position;
         private long lastOffset = -1;
 
+        /** Thrown only by {@link #commit}, because a backup does not need its summary. */
+        private @Nullable IOException failure;
+
         Writer(Path path) throws IOException {
             this.path = path;
             this.temporary = path.resolveSibling(path.getFileName() + ".new");
@@ -242,8 +245,7 @@ final class TreeSummary implements Closeable {
          * @param sliced whether the entries stand for the folder's slices
          * @param offsetOf gives what this method returned for a subfolder's node
          */
-        long add(List<ManifestEntry> sorted, boolean sliced, ToLongFunction<ChunkId> offsetOf)
-                throws IOException {
+        long add(List<ManifestEntry> sorted, boolean sliced, ToLongFunction<ChunkId> offsetOf) {
             int length = 0;
             for (ManifestEntry entry : sorted) {
                 length += ENTRY_BYTES + entry.name().length;
@@ -277,14 +279,20 @@ final class TreeSummary implements Closeable {
             };
         }
 
-        private synchronized long append(byte[] entries) throws IOException {
+        private synchronized long append(byte[] entries) {
             lastOffset = position;
-            out.write(
-                    ByteBuffer.allocate(HEAD_BYTES)
-                            .putInt(entries.length)
-                            .putInt(checksum(entries, position))
-                            .array());
-            out.write(entries);
+            try {
+                if (failure == null) {
+                    out.write(
+                            ByteBuffer.allocate(HEAD_BYTES)
+                                    .putInt(entries.length)
+                                    .putInt(checksum(entries, position))
+                                    .array());
+                    out.write(entries);
+                }
+            } catch (IOException e) {
+                failure = e;
+            }
             position += HEAD_BYTES + entries.length;
             return lastOffset;
         }
@@ -296,6 +304,9 @@ final class TreeSummary implements Closeable {
 
         /** @param piece the id of the committed PIECE frame */
         synchronized void commit(ChunkId piece) throws IOException {
+            if (failure != null) {
+                throw failure;
+            }
             out.write(
                     ByteBuffer.allocate(TRAILER_BYTES)
                             .put(piece.bytes())

@@ -63,6 +63,22 @@ class TreeSummaryTest {
         return jobs.backupWith(jobs.monitor, source, incremental, SLICING).pieceHeader();
     }
 
+    @Test
+    void aFullDiskCostsOnlyTheSummary() throws Exception {
+        for (int i = 0; i < 300; i++) {
+            Files.createFile(source.resolve("long name ".repeat(24) + i));
+        }
+        ChunkId first = backup(false);
+        Path summary =
+                below(jobs.cache).stream()
+                        .filter(file -> file.toString().endsWith(".summary"))
+                        .findFirst()
+                        .orElseThrow();
+        Files.createSymbolicLink(Path.of(summary + ".new"), Path.of("/dev/full"));
+        backup(true);
+        assertThat(jobs.monitor.changesSince(first)).isEmpty();
+    }
+
     private ChangeCounts fromManifests(ChunkId before, ChunkId after) throws IOException {
         try (PieceReader older = PieceReader.open(jobs.storage, h -> h.open(jobs.keys), before);
                 PieceReader newer = PieceReader.open(jobs.storage, h -> h.open(jobs.keys), after)) {
