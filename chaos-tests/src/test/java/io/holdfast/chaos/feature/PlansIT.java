@@ -136,6 +136,16 @@ class PlansIT {
     }
 
     @Test
+    void aMoveToDrStopsAtForeignDataBeforeItStopsTheApplication() throws Exception {
+        cluster.sh("echo theirs >dr/note; echo 2 >>local/orders");
+        assertThat(cluster.says(1, "plan", "run", "shop", "--to", "dr", "--yes")).contains("/note");
+        assertThat(cluster.folder.resolve("hooks.log")).hasContent("stop dr");
+        cluster.says(6, "plan", "skip", "shop");
+        cluster.sh("diff -r local dr");
+        assertThat(cluster.holdfast.status().activeSite()).isEqualTo("dr");
+    }
+
+    @Test
     void followingSparesTheWritesOfOthersAndPassesOverRansomware() throws Exception {
         cluster.sh("echo theirs >dr/note; echo 2 >>local/orders");
         assertThat(backUpAndAwait(State.STOPPED).message()).contains("/note");

@@ -284,7 +284,11 @@ final class TaskWorker {
             if (needsNoRestore(client) || point.isEmpty()) {
                 return Result.done("There is nothing to apply in advance");
             }
-            open(client, point.get(), Purpose.WARM_OVERWRITE);
+            // Only an original has been backed up for this.
+            open(
+                    client,
+                    point.get(),
+                    machine == Site.LOCAL ? Purpose.WARM_OVERWRITE : Purpose.WARM);
         }
         return resultOf(awaitJob(), "");
     }
