@@ -221,7 +221,7 @@ class ConsoleTasksIT extends ConsoleFixture {
                         "plans: {shop: {steps: [{name: database, restore: db1, start: missing}]}}");
         holdfast(own("apply --yes -f " + plan));
         browser.open("/plans");
-        browser.await("db1 is not warm");
+        browser.await(browser.page.getByText("db1 is not warm"));
         browser.look("plans");
         browser.press("Test now");
         browser.await(browser.page.getByText("There is no program missing"));

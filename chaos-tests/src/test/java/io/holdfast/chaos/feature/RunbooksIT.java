@@ -129,6 +129,8 @@ class RunbooksIT {
         assertSame(known, cluster.source);
         assertSame(site, www);
         TreeDigest atDr = work("made-at-dr");
+        // Both machines have one folder here, which the plan warms with the newest backup.
+        cluster.says(0, "backup", "crit", "--wait-for", "local");
         cluster.launch.startAgent("crit-local");
         cluster.launch.startAgent("web1-local");
         page.followUpTo("Fail back");
