@@ -255,7 +255,7 @@ public final class PlanCommand {
         }
     }
 
-    private abstract static class Control extends ApiCommand {
+    abstract static class Control extends ApiCommand {
         @Parameters(index = "0", paramLabel = "RUN", description = RUN_HELP)
         private String run = "";
 
