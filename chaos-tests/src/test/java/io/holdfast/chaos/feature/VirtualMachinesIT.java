@@ -124,6 +124,26 @@ class VirtualMachinesIT {
         }
     }
 
+    @Test
+    @Order(3)
+    void aRehearsalRunsNoProgramThatTheBackupNames() throws Exception {
+        host.sh("qemu-img create -f qcow2 custom.qcow2 1M");
+        host.define("custom", "", "custom.qcow2");
+        host.sh(
+                """
+                printf '#!/bin/sh\\ntouch %s/ran; exec qemu-system-x86_64 "$@"\\n' $PWD >emulator; chmod 755 emulator
+                virsh dumpxml custom | sed "s#<emulator>[^<]*#<emulator>$PWD/emulator#" | virsh define /dev/stdin
+                """);
+        sources("libvirt://custom");
+        backup();
+        cluster.awaitStatus(s -> s.unprotectedPieces() == 0);
+        host.sh("rm ran");
+
+        assertThat(cluster.says(0, "rehearse")).contains("libvirt://custom: disks compared, and");
+
+        assertThat(host.folder().resolve("ran")).doesNotExist();
+    }
+
     /** Backs guest 'bare' up, and compares what is restored with its disks. @return the bytes that were read */
     private static long backUpAndCompare() throws Exception {
         long read = backup().progress().bytesRead();
@@ -145,7 +165,7 @@ class VirtualMachinesIT {
     }
 
     @Test
-    @Order(3)
+    @Order(4)
     void onlyChangedBlocksAreRead() throws Exception {
         host.sh(
                 """
@@ -191,7 +211,7 @@ class VirtualMachinesIT {
     }
 
     @Test
-    @Order(4)
+    @Order(5)
     void aLostBitmapMeansAFullReadAndNoWrongBackup() throws Exception {
         // As after a crash of the host: the bitmap in the file lacks the last write.
         offline("true");
@@ -222,7 +242,7 @@ class VirtualMachinesIT {
     }
 
     @Test
-    @Order(5)
+    @Order(6)
     void aGuestIsReplacedOnlyWhenAskedAndShutOff() throws Exception {
         assertThat(restore(1, "libvirt://bare", "libvirt://bare")).contains("exists");
         assertThat(restore(1, "libvirt://bare", "libvirt://bare", "--overwrite"))
@@ -258,7 +278,7 @@ class VirtualMachinesIT {
     }
 
     @Test
-    @Order(6)
+    @Order(7)
     void aGuestThatWritesIsRestoredAndBoots() throws Exception {
         host.sh("qemu-img convert -O qcow2 " + GUEST + "/root.raw web01.qcow2");
         host.define(
@@ -282,7 +302,7 @@ class VirtualMachinesIT {
     }
 
     @Test
-    @Order(7)
+    @Order(8)
     void aFileIsReadFromAMountedImage() throws Exception {
         assertThat(
                         host.sh(
@@ -302,7 +322,7 @@ class VirtualMachinesIT {
     }
 
     @Test
-    @Order(8)
+    @Order(9)
     void afterTheLossOfTheSiteAGuestBootsOnTheStandIn() throws Exception {
         cluster.awaitStatus(s -> s.unprotectedPieces() == 0);
         CliDriver.Result rehearsal = cluster.holdfast.execute("rehearse");

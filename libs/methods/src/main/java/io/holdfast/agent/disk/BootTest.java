@@ -64,8 +64,7 @@ final class BootTest {
             overlays.put(disk, folder.resolve(overlays.size() + ".qcow2"));
         }
         GuestDefinition guest = GuestRestore.definition(stored);
-        guest.remove("devices/emulator"); // libvirt would run it
-        HostCompatibility compatibility = new HostCompatibility(host, guest);
+        HostCompatibility compatibility = HostCompatibility.ofUntrusted(host, guest);
         if (adaptToHost) {
             compatibility.adapt(monitor::warn);
         }

@@ -12,6 +12,12 @@ import java.util.function.Consumer;
 
 /** Compares a guest's definition with what a host has. */
 record HostCompatibility(LibvirtHost host, GuestDefinition guest) {
+    /** Removes the emulator from the definition, because libvirt runs the program that it is asked about. */
+    static HostCompatibility ofUntrusted(LibvirtHost host, GuestDefinition guest) {
+        guest.remove("devices/emulator");
+        return new HostCompatibility(host, guest);
+    }
+
     /** Returns why libvirt would refuse to define the guest, if it would. Warns if the guest can be defined but may not start. */
     Optional<String> findDefineError(Consumer<String> warn) throws IOException {
         try {

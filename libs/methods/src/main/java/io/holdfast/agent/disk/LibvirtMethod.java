@@ -11,6 +11,7 @@ import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -159,6 +160,12 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
             throws IOException {
         LibvirtHost host = new LibvirtHost(home);
         host.virsh("version");
-        return new HostCompatibility(host, GuestRestore.definition(stored)).missingRequirements();
+        GuestDefinition guest = GuestRestore.definition(stored);
+        List<String> missing = new ArrayList<>();
+        guest.values("devices/emulator").stream()
+                .filter(emulator -> !Files.exists(Path.of(emulator)))
+                .forEach(emulator -> missing.add("the emulator " + emulator));
+        missing.addAll(HostCompatibility.ofUntrusted(host, guest).missingRequirements());
+        return missing;
     }
 }
