@@ -8,6 +8,7 @@ import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.PlanStep;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.yaml.snakeyaml.DumperOptions.FlowStyle;
@@ -52,7 +53,16 @@ final class PlanStepsYaml {
                     lines.add(PlanStep.parse(new Json.Obj(fields).print()).toJson());
                 }
             } catch (FormatException e) {
-                step.addProblem("name", "in this step: " + e.getMessage());
+                // Only a timeout is reported in another form than it was written.
+                String value = Json.of(e.text()).print().strip();
+                String key =
+                        fields.entrySet().stream()
+                                .filter(field -> field.getValue().print().contains(value))
+                                .map(Map.Entry::getKey)
+                                .reduce((one, other) -> one.equals("name") ? other : one)
+                                .orElse("timeout");
+                step.addProblem(
+                        key, "'%s' is not valid; expected %s".formatted(e.text(), e.expected()));
             }
         }
         return String.join("\n", lines);

@@ -84,6 +84,18 @@ class ResourceYamlFileTest {
                                             Map.of()),
                                     1)));
 
+    @Test
+    void aBadValueOfAStepIsReportedAtItsKey() {
+        for (String field : List.of("check: 99999", "start: service shop start", "timeout: 48h")) {
+            String text =
+                    "plans:\n  shop:\n    steps:\n      - name: web\n        restore: web1\n        "
+                            + field;
+            assertThatThrownBy(() -> ResourceYamlFile.parse("f", text))
+                    .hasMessageContaining("f:6: ")
+                    .hasMessageContaining("]." + field.substring(0, field.indexOf(' ')));
+        }
+    }
+
     private ApplyPlan plan(String text, boolean prune) throws ConfigException {
         return ApplyPlan.of("f", ResourceYamlFile.parse("f", text), record, prune, ids);
     }
