@@ -8,6 +8,9 @@ public final class RestoreFlags {
     /** Updates a warm copy, which stays ready for the next backup. A restore without this flag hands the copy over. */
     public static final String WARM = "warm";
 
+    /** Refuses to hand over a warm copy of files or of a disk to which somebody else has written. */
+    public static final String GUARDED = "guarded";
+
     /** The target of a restore of files is the path of what is restored, also if that is a file. */
     public static final String IN_PLACE = "in-place";
 

@@ -76,6 +76,7 @@ public record Source(String method, String what, List<Param> params) {
                     RestoreFlags.IN_PLACE,
                     RestoreFlags.DELETE,
                     RestoreFlags.WARM,
+                    RestoreFlags.GUARDED,
                     "overwrite",
                     "overwrite:",
                     "dry-run",

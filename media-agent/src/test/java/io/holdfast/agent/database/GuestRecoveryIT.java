@@ -80,6 +80,9 @@ class GuestRecoveryIT extends LibvirtMachine {
         assertWrites(512 << 10, host.restore(newer, warm));
         sh("cmp -n 2M lv.img loop-lv; echo theirs | dd of=loop-lv bs=1M seek=1");
         assertInUse(host.restore(older, warm), "Somebody else has written");
+        assertInUse(
+                host.restore(older, disk("loop-lv") + "?guarded", ClientMachine::overwrite),
+                "Somebody else has written");
 
         complete(host.restore(older, disk("loop-lv"), ClientMachine::overwrite));
         sh("cmp -n 2M lv.old loop-lv");

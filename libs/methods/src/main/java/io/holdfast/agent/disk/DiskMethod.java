@@ -45,7 +45,8 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
     @Override
     public Parameters targetParameters() {
         return StreamMethod.restoreParameters(
-                List.of(RestoreFlags.WARM), List.of(FORMAT_PARAM, DISK_PARAM));
+                List.of(RestoreFlags.WARM, RestoreFlags.GUARDED),
+                List.of(FORMAT_PARAM, DISK_PARAM));
     }
 
     private QemuImage image(Identifier identifier) {
@@ -132,7 +133,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         return stored -> {
             String stream = selectStream(stored, output.param(DISK_PARAM));
             try (WarmDisks warm = new WarmDisks(home, name() + "://" + image.path(), stored)) {
-                return restore(stored, stream, image, warm, output.has(RestoreFlags.WARM));
+                return restore(stored, stream, image, warm, output);
             }
         };
     }
@@ -151,8 +152,9 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
     }
 
     private String restore(
-            StoredDump stored, String stream, QemuImage image, WarmDisks warm, boolean follows)
+            StoredDump stored, String stream, QemuImage image, WarmDisks warm, Identifier output)
             throws IOException {
+        boolean follows = output.has(RestoreFlags.WARM);
         requireTrustedSymlinks(image.path());
         boolean exists = Files.exists(image.path());
         Path path = exists ? image.path().toRealPath() : image.path();
@@ -169,6 +171,9 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         if (follows || warm.isRecorded()) {
             QemuImage.requirePrograms(image.format());
             warm.inspect(DISK_PARAM, stream, new QemuImage(path, image.format()));
+            if (output.has(RestoreFlags.GUARDED)) {
+                warm.requireOwn(false);
+            }
             if (follows || warm.isUsable()) {
                 updateWarmCopy(stored, stream, path, warm, follows);
                 return (follows
@@ -220,7 +225,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
             StoredDump stored, String stream, Path path, WarmDisks warm, boolean follows)
             throws IOException {
         stored.needsNoTrust();
-        warm.requireOwn();
+        warm.requireOwn(stored.overwrite());
         if (Files.exists(path) && BlockFile.isDevice(path)) {
             new ImageRestorer(stored, stream).requireFits(path);
         } else {

@@ -85,7 +85,7 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
         requireFolder(folder);
         QemuImage.requirePrograms(QemuImage.QCOW2);
         inspect(warm, warmImages());
-        warm.requireOwn();
+        warm.requireOwn(stored.overwrite());
         warm.requireSpace(folder);
         if (!stored.dryRun()) {
             warm.update();

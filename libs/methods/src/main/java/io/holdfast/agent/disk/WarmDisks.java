@@ -94,12 +94,11 @@ final class WarmDisks implements AutoCloseable {
         return disks.values().stream().allMatch(WarmDisk::isCurrent);
     }
 
-    /** Refuses disks that are in use and, unless the order overwrites, those with somebody else's data. */
-    void requireOwn() throws IOException {
+    /** Refuses disks that are in use and, unless they may be overwritten, those with somebody else's data. */
+    void requireOwn(boolean overwrite) throws IOException {
         Optional<WarmDisk> other =
                 find(WarmDisk.Condition.USED)
-                        .or(() ->
-                                find(WarmDisk.Condition.FOREIGN).filter(_ -> !stored.overwrite()));
+                        .or(() -> find(WarmDisk.Condition.FOREIGN).filter(_ -> !overwrite));
         if (other.isPresent()) {
             throw WarmCopy.inUse(other.get().finding());
         }

@@ -3,13 +3,14 @@ package io.holdfast.agent.files;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Objects;
 
 /**
- * Checks the target of a restore that has no overwrite mode. A whole tree needs an empty folder. For selected paths or a single
+ * Checks the target of a restore. Without an overwrite mode, a whole tree needs an empty folder. For selected paths or a single
  * file, only their top-level names must be unused.
  */
 final class EmptyTargetCheck {
@@ -66,21 +67,63 @@ final class EmptyTargetCheck {
         }
     }
 
+    /**
+     * An exact restore into the wrong folder would empty that. The folder must be the original, or empty, or share a name with the
+     * backup; and never one above the original, such as {@code /}.
+     */
+    static void requireCopy(int targetFd, RestoreJob.Spec spec, PieceReader piece, RestoreRoot root)
+            throws IOException {
+        String path = RestoreRoot.startPath(piece.header().record(), spec);
+        String original = TargetSymlinkTrace.normalize(RestoreFolderManager.utf8(path));
+        String target = TargetSymlinkTrace.normalize(spec.target());
+        if (root.top().type() != ManifestEntry.Type.DIRECTORY
+                || !root.include().includesEverything()
+                || target.equals(original)
+                || Posix.isEmpty(targetFd, spec.target())) {
+            return;
+        }
+        if (ClientResource.isIn(original, target) || !sharesName(targetFd, piece, root.top())) {
+            throw JobFailed.refusal(
+                    "%1$s is no copy of %2$s, and --delete would remove its files; nothing was restored. Name %2$s as the target, or an empty folder"
+                            .formatted(PathBytes.text(spec.target()), path));
+        }
+    }
+
+    private static boolean sharesName(int targetFd, PieceReader piece, ManifestEntry folder)
+            throws IOException {
+        try {
+            for (ManifestEntry entry : piece.entries(folder)) {
+                if (exists(entry.name(), targetFd)) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
+        }
+    }
+
     /** Checks each name separately: restoring a crafted piece may have left more names than fit in the heap. */
     private static void requireAbsent(byte[] name, int targetFd, RestoreJob.Spec spec)
             throws IOException {
+        if (exists(name, targetFd)) {
+            throw refusal(spec, "has '" + PathBytes.text(name) + "' already");
+        }
+    }
+
+    private static boolean exists(byte[] name, int targetFd) throws IOException {
         if (!PathBytes.isSafeName(name)) {
-            return; // the restore rejects it later
+            return false; // the restore rejects it later
         }
         try {
             Posix.stat(targetFd, name);
+            return true;
         } catch (Posix.Failure e) {
             if (e.errno() == Posix.ENOENT) {
-                return;
+                return false;
             }
             throw e;
         }
-        throw refusal(spec, "has '" + PathBytes.text(name) + "' already");
     }
 
     private static JobFailed refusal(RestoreJob.Spec spec, String reason) {

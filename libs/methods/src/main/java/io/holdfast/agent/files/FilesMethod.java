@@ -83,6 +83,7 @@ public final class FilesMethod implements Method {
                         UNPRIVILEGED_FLAG,
                         RestoreFlags.DELETE,
                         RestoreFlags.WARM,
+                        RestoreFlags.GUARDED,
                         RestoreFlags.IN_PLACE),
                 List.of("overwrite", "from", "include", "without", "copy", "program"));
     }
@@ -225,7 +226,10 @@ public final class FilesMethod implements Method {
                     ? TargetSync.Mode.WARM_OVERWRITE
                     : TargetSync.Mode.WARM;
         }
-        return output.has(RestoreFlags.DELETE) ? TargetSync.Mode.DELETE : TargetSync.Mode.ADD;
+        if (!output.has(RestoreFlags.DELETE)) {
+            return TargetSync.Mode.ADD;
+        }
+        return output.has(RestoreFlags.GUARDED) ? TargetSync.Mode.GUARDED : TargetSync.Mode.DELETE;
     }
 
     private static boolean isSingleFile(Restore restore, JobStorage storage) throws IOException {

@@ -260,18 +260,22 @@ public final class RestorePreview {
         return sync != null && found != null && sync.isAgentFolder(at.bytes(), found);
     }
 
-    private boolean removesObstacles() {
-        return sync != null && sync.removes();
+    /** Whether the restore would remove what is in an entry's way. If not, logs an error. */
+    private boolean wouldRemove(TreePath at, String error) throws IOException {
+        if (sync != null && sync.removes()) {
+            return sync.isRemovable(at);
+        }
+        monitor.error(at.bytes(), error);
+        return false;
     }
 
     private boolean checkFolderExists(TreePath at, FolderHandles targetFolders) throws IOException {
         FileScanner.Stat found = OverwriteCheck.statOrNull(targetFolders, at.bytes());
         if (found != null && found.type() != ManifestEntry.Type.DIRECTORY) {
-            if (!removesObstacles()) {
-                monitor.error(
-                        at.bytes(),
-                        "would not be restored, nor its contents: something else is in the way");
-            }
+            var _ =
+                    wouldRemove(
+                            at,
+                            "would not be restored, nor its contents: something else is in the way");
             return false;
         }
         return found != null;
@@ -304,14 +308,14 @@ public final class RestorePreview {
                 entry.hardlink() != 0 && firstNames.putIfAbsent(entry.hardlink(), at) != null;
         FileScanner.Stat found =
                 targetFolders == null ? null : OverwriteCheck.statOrNull(targetFolders, at.bytes());
-        if (found == null || (found.type() == ManifestEntry.Type.DIRECTORY && removesObstacles())) {
-            created++;
-        } else if (found.type() == ManifestEntry.Type.DIRECTORY) {
-            monitor.error(at.bytes(), "would not be restored: a folder is in the way");
-            return;
-        } else {
+        if (found != null && found.type() != ManifestEntry.Type.DIRECTORY) {
             replaced++;
             monitor.info(at.bytes(), "would be replaced");
+        } else if (found == null
+                || wouldRemove(at, "would not be restored: a folder is in the way")) {
+            created++;
+        } else {
+            return;
         }
         monitor.countFile();
         if (!isLink) {

@@ -11,10 +11,13 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 
@@ -25,6 +28,9 @@ import java.util.concurrent.TimeUnit;
 final class TargetSync implements AutoCloseable {
     private static final String INDEX_FILE = "index";
     private static final String CLOCK_FILE = "clock";
+
+    /** About 15 MB. Further files with several names are written again. */
+    private static final int MAX_KEPT_INODES = 250_000;
 
     /** The note with the start of an unfinished update, in epoch nanoseconds. */
     private static final String UPDATING_SINCE_NOTE = "since";
@@ -37,6 +43,11 @@ final class TargetSync implements AutoCloseable {
     private final WarmCopy record;
     private final Optional<Long> interruptedSince;
     private final TargetIndex index;
+    private final boolean sparesOthers;
+
+    /** Of the kept files with several names, so that names which the backup has apart are separated. */
+    private final Set<Long> keptInodes = new HashSet<>();
+
     private final FileScanner scanner = new FileScanner(FileScanner.Rules.of(List.of()));
     private long removed;
     private long unjudged;
@@ -47,6 +58,8 @@ final class TargetSync implements AutoCloseable {
         ADD,
         /** Also removes what the backup lacks. */
         DELETE,
+        /** Like {@link #DELETE}, but if the target is a warm copy, refuses to overwrite the writes of others. */
+        GUARDED,
         /** Like {@link #DELETE}, but keeps the target as a warm copy, and refuses to overwrite the writes of others. */
         WARM,
         /** Like {@link #WARM}, but overwrites whatever is there. */
@@ -82,11 +95,17 @@ final class TargetSync implements AutoCloseable {
                     "Target %s is this agent's own folder; nothing was restored. Name another one"
                             .formatted(PathBytes.text(spec.target())));
         }
+        if (options.mode() == Mode.DELETE) {
+            EmptyTargetCheck.requireCopy(targetFd, spec, piece, root);
+        }
         this.record = WarmCopy.open(options.home(), options.name(), monitor);
         try {
             Optional<WarmCopy.State> state = record.state();
             this.interruptedSince =
                     state.map(known -> known.notes().get(UPDATING_SINCE_NOTE)).map(Long::valueOf);
+            this.sparesOthers =
+                    options.mode() == Mode.WARM
+                            || (options.mode() == Mode.GUARDED && state.isPresent());
             this.index =
                     state.isPresent()
                             ? TargetIndex.open(record.file(INDEX_FILE))
@@ -108,7 +127,7 @@ final class TargetSync implements AutoCloseable {
 
     /** Refuses a warm copy to which somebody else has written. */
     void check() throws IOException {
-        if (options.mode() != Mode.WARM) {
+        if (!sparesOthers) {
             return;
         }
         monitor.phase("compare");
@@ -152,7 +171,7 @@ final class TargetSync implements AutoCloseable {
     }
 
     private void requireOwn(byte[] path, FileScanner.Stat stat) throws IOException {
-        if (options.mode() == Mode.WARM
+        if (sparesOthers
                 && stat.type() != ManifestEntry.Type.DIRECTORY
                 && !index.has(path, stat)
                 && !isFromInterruptedUpdate(path, stat)) {
@@ -160,14 +179,18 @@ final class TargetSync implements AutoCloseable {
         }
     }
 
-    private IOException foreignWrite(byte[] path) {
+    private IOException foreignWrite(byte[] path) throws IOException {
+        String file = PathBytes.text(PathBytes.join(spec.target(), path));
         return WarmCopy.inUse(
-                "Somebody else has written " + PathBytes.text(PathBytes.join(spec.target(), path)));
+                record.state().isPresent()
+                        ? "Somebody else has written " + file
+                        : "The machine has data from before it was warm, or from its time in service, such as "
+                                + file);
     }
 
     /** Records that the target is about to change. */
     void begin() throws IOException {
-        if (options.mode().isWarm()) {
+        if (options.mode().isWarm() || sparesOthers) {
             // The file system's clock is the one that dates the writes of others.
             long now =
                     Files.getLastModifiedTime(Files.write(record.file(CLOCK_FILE), new byte[1]))
@@ -198,9 +221,35 @@ final class TargetSync implements AutoCloseable {
                 requireOwn(path, stat);
             }
         } else if (removes()) {
-            walk.runAt(at, this::remove);
+            return isRemovable(at) && walk.runAt(at, this::remove);
         }
         return true;
+    }
+
+    /** Whether all of a path that is in an entry's way may be removed. If not, logs an error that says why. */
+    boolean isRemovable(TreePath at) throws IOException {
+        List<String> reasons = new ArrayList<>();
+        boolean isExtra =
+                walk.runAt(
+                        at,
+                        new TargetWalk.Visitor() {
+                            @Override
+                            public void extra(int parentFd, byte[] path, FileScanner.Stat stat) {}
+
+                            @Override
+                            public void kept(byte[] path, String reason) {
+                                if (reasons.isEmpty()) {
+                                    reasons.add(": " + PathBytes.text(path) + " (" + reason + ")");
+                                }
+                            }
+                        });
+        if (!isExtra) {
+            monitor.error(
+                    at.bytes(),
+                    "cannot be restored until you move away what is in its place and must stay"
+                            + String.join("", reasons));
+        }
+        return isExtra;
     }
 
     /** The backup may have the folder of the other machine's agent there, whose identity must not replace this one's. */
@@ -215,10 +264,17 @@ final class TargetSync implements AutoCloseable {
     /** Extends a comparison of content by the index and, for an exact restore, by the attributes. */
     OverwriteCheck.Comparison comparison(OverwriteCheck.Comparison content, OwnerMapper owners) {
         return (entry, folderFd, at, stat) ->
-                index.matches(at.bytes(), stat, entry)
-                        || ((options.mode() == Mode.ADD
-                                        || hasAttributes(entry, folderFd, at, stat, owners))
-                                && content.isSame(entry, folderFd, at, stat));
+                (index.matches(at.bytes(), stat, entry)
+                                || ((options.mode() == Mode.ADD
+                                                || hasAttributes(entry, folderFd, at, stat, owners))
+                                        && content.isSame(entry, folderFd, at, stat)))
+                        && (options.mode() == Mode.ADD || claimInode(stat));
+    }
+
+    /** False if an earlier name keeps this file. Names that the backup links to an earlier one are never compared. */
+    private boolean claimInode(FileScanner.Stat stat) {
+        return stat.links() <= 1
+                || (keptInodes.size() < MAX_KEPT_INODES && keptInodes.add(stat.inode()));
     }
 
     private boolean hasAttributes(
@@ -251,7 +307,7 @@ final class TargetSync implements AutoCloseable {
     /** Removes what the backup lacks, and updates or ends the warm copy. Call it once all files are restored and on disk. */
     void finish() throws IOException {
         if (!options.mode().isWarm()) {
-            if (options.mode() == Mode.DELETE) {
+            if (options.mode() != Mode.ADD) {
                 removeExtras((_, _, _) -> {});
             }
             record.forget();

@@ -95,9 +95,9 @@ final class TargetWalk implements AutoCloseable {
         }
     }
 
-    /** Visits one path, and what is below it, as one that the backup lacks. */
-    void runAt(TreePath path, Visitor visitor) throws IOException {
-        var _ = visit(path, null, true, visitor);
+    /** Visits one path, and what is below it, as one that the backup lacks. Returns whether all of it is extra. */
+    boolean runAt(TreePath path, Visitor visitor) throws IOException {
+        return visit(path, null, true, visitor);
     }
 
     /**

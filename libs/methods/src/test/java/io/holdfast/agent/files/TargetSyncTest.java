@@ -124,6 +124,71 @@ class TargetSyncTest {
     }
 
     @Test
+    void deleteRefusesAFolderThatIsNoCopy() throws Exception {
+        source = Files.move(source, Files.createDirectory(dir.resolve("srv")).resolve("www"));
+        backUp();
+        write(target, "precious");
+        write(dir, "two");
+        for (Path wrong : List.of(target, dir)) {
+            target = wrong;
+            var before = TreeDigest.of(target);
+            for (String params : List.of(EXACT + ",dry-run", EXACT)) {
+                assertThatThrownBy(() -> restore(params)).hasMessageContaining("is no copy of");
+            }
+            assertThat(TreeDigest.of(target)).isEqualTo(before);
+        }
+
+        target = source;
+        Files.move(source.resolve("a"), source.resolve("a.locked"));
+        Files.move(source.resolve("two"), source.resolve("two.locked"));
+        assertThat(restore(EXACT).getMessage()).contains("does not have them: 3");
+    }
+
+    @Test
+    void anExcludedFileInTheWayFailsThePreviewToo() throws Exception {
+        jobs.rules = new FileScanner.Rules(List.of("*.log"), false, false, 0);
+        backUp();
+        Path excluded = write(target, "two/x.log");
+        Path other = write(target, "two/other");
+        for (String params : List.of(EXACT + ",dry-run", EXACT)) {
+            assertThat(restore(params).getState()).isEqualTo(Outcome.State.FAILED);
+            assertThat(log).anyMatch(line -> line.endsWith("two/x.log (the backup excludes it)"));
+        }
+        assertThat(List.of(excluded, other)).allMatch(Files::exists);
+    }
+
+    @Test
+    void namesThatAreNoLongerLinkedAreSeparated() throws Exception {
+        Files.setLastModifiedTime(source.resolve("two"), THEN);
+        Path link = Files.createLink(source.resolve("link"), source.resolve("two"));
+        backUp();
+        assertExact(WARM);
+        Files.delete(link);
+        Files.setLastModifiedTime(Files.copy(source.resolve("two"), link), THEN);
+        backUp();
+
+        assertExact(WARM);
+
+        assertThat(Files.isSameFile(target.resolve("two"), target.resolve("link"))).isFalse();
+    }
+
+    @Test
+    void aGuardedHandOverSparesTheWritesOfOthers() throws Exception {
+        backUp();
+        write(target, "old");
+        assertExact(EXACT + ",guarded");
+        assertExact(WARM + ",overwrite");
+        Path theirs = write(target, "theirs");
+
+        assertThatThrownBy(() -> restore(EXACT + ",guarded"))
+                .hasMessageContaining("Somebody else has written " + theirs);
+
+        Files.delete(theirs);
+        assertExact(EXACT + ",guarded");
+        assertThat(WarmCopy.exists(home, target.toString())).isFalse();
+    }
+
+    @Test
     void anExactRestoreCorrectsAModeAlone() throws Exception {
         backUp();
         restore("");
@@ -166,6 +231,7 @@ class TargetSyncTest {
                                     }
                                 })
                         .pieceHeader();
+        write(target, "a/one");
         write(target, "two");
         restore(EXACT);
         assertThat(target.resolve("two")).exists();
@@ -282,7 +348,11 @@ class TargetSyncTest {
                         }
                     };
             try {
-                assertExact(WARM);
+                assertExact(round % 5 == 4 ? EXACT + ",guarded" : WARM);
+                if (round % 5 == 4) {
+                    jobs.storage.beforeRead = () -> {};
+                    assertExact(WARM + ",overwrite");
+                }
             } catch (CancellationException e) {
                 interruptions++;
             }
