@@ -146,6 +146,32 @@ class PlansIT {
     }
 
     @Test
+    void aTestAndARunStopAtForeignDataUntilItIsGivenUp() throws Exception {
+        cluster.sh("echo theirs >dr/note");
+        assertThat(cluster.says(1, "plan", "test", "shop")).contains("/note", "client warm crit");
+        cluster.loseLocalSiteAndFailOver();
+
+        String said = cluster.says(1, "plan", "run", "shop", "--yes");
+        assertThat(cluster.folder.resolve("dr/note")).exists();
+
+        cluster.says(0, said.replaceFirst("(?s).*with: holdfast (.*?)\\. Or.*", "$1").split(" "));
+        cluster.says(0, "plan", "retry", "shop");
+        cluster.sh("diff -r local dr");
+    }
+
+    @Test
+    void aRunSaysThatItHasPassedOverAnIncompleteBackup() throws Exception {
+        cluster.sh("cp -a local whole; rm -r local/*");
+        cluster.holdfast.execute("backup", "crit");
+        cluster.awaitAllProtected();
+        cluster.loseLocalSiteAndFailOver();
+
+        assertThat(cluster.says(6, "plan", "run", "shop", "--yes")).contains("is incomplete");
+
+        cluster.sh("diff -r whole dr");
+    }
+
+    @Test
     void followingSparesTheWritesOfOthersAndPassesOverRansomware() throws Exception {
         cluster.sh("echo theirs >dr/note; echo 2 >>local/orders");
         assertThat(backUpAndAwait(State.STOPPED).message()).contains("/note");

@@ -66,7 +66,7 @@ final class PlanActions {
             hooks.requireAllowed(order.getSubject());
             return "Not run; the hook is there";
         }
-        return "Not run";
+        return "Not run, since this is a dry run";
     }
 
     private String perform(ActionOrder order) throws IOException, InterruptedException {

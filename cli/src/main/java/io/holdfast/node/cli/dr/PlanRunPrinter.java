@@ -10,6 +10,7 @@ import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.TimeSpan;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -115,6 +116,11 @@ final class PlanRunPrinter {
                             .formatted(run.id()));
         } else if (run.state() == PlanRun.State.RUNNING) {
             lines.add("Follow it with: holdfast plan runs " + run.id() + " --wait");
+        } else if (run.changesClients()
+                && Site.LOCAL.word().equals(run.request().to())
+                && run.state() != PlanRun.State.CANCELLED) {
+            lines.add(
+                    "The stand-ins keep their data. Once the applications work, let each warm one follow again: holdfast client warm CLIENT --overwrite");
         }
         return String.join("\n", lines);
     }
@@ -123,7 +129,7 @@ final class PlanRunPrinter {
         PlanRun.Progress progress = task.progress();
         boolean needsLog =
                 progress.job() != null
-                        && (task.state() == TaskState.FAILED || task.state() == TaskState.WARNING);
+                        && (task.state() != TaskState.DONE || task.kind() == PlanRun.Kind.RESTORE);
         return "  %-8s%s%s%s"
                 .formatted(
                         task.state(),

@@ -245,6 +245,9 @@ public final class RunPlanner {
                             step.start().stream())
                     .forEach(subject -> add(Kind.START, client, machine, subject, step.timeout()));
             step.check()
+                    .filter(check ->
+                            !request.test()
+                                    || PlanStep.Check.parse(check) instanceof PlanStep.Check.Hook)
                     .ifPresent(check -> add(Kind.CHECK, client, machine, check, step.timeout()));
         }
         endStage(

@@ -137,6 +137,19 @@ final class SourceRestores {
         return new StateCommand.JobOpened(job, "restore", client.id(), level);
     }
 
+    /** Spares the writes of others in a warm copy. A database or guest needs no guard, since its restore keeps such files. */
+    static StateCommand.JobOpened guarded(StateCommand.JobOpened restore, String source) {
+        if (Source.isNamed(source) && !isDisk(source)) {
+            return restore;
+        }
+        return new StateCommand.JobOpened(
+                JobPlanner.withOutputParams(
+                        restore.job(), List.of(Identifier.positional(RestoreFlags.GUARDED))),
+                restore.kind(),
+                restore.client(),
+                restore.level());
+    }
+
     static boolean shipsWalOf(JobRecord job, String source) {
         return job.isLogShipping()
                 && WalSource.isBase(source)

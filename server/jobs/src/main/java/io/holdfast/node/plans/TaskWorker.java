@@ -20,7 +20,6 @@ import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.LateBackup;
 import io.holdfast.node.plans.SourceRestores.Purpose;
-import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.MergedCatalogReader;
 import io.holdfast.node.state.StateQueries;
@@ -28,6 +27,7 @@ import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Deed;
@@ -75,16 +75,6 @@ final class TaskWorker {
     private volatile PlanRun.Progress progress;
     private volatile boolean cancelled;
 
-    private record Result(TaskState state, String message) {
-        static Result done(String message) {
-            return new Result(TaskState.DONE, message);
-        }
-
-        static Result failed(String message) {
-            return new Result(TaskState.FAILED, message);
-        }
-    }
-
     private TaskWorker(PlanContext context, PlanRun run, int index) {
         this.context = context;
         this.run = run;
@@ -121,7 +111,7 @@ final class TaskWorker {
 
     private void work() {
         try {
-            Result result = performWithRetries();
+            TaskResult result = performWithRetries();
             report(result.state(), result.message());
         } catch (InterruptedException e) {
             if (cancelled && progress.state() == TaskState.RUNNING) {
@@ -148,7 +138,7 @@ final class TaskWorker {
                         LogSanitizer.of(message, MAX_MESSAGE_CHARS));
     }
 
-    private Result performWithRetries() throws InterruptedException {
+    private TaskResult performWithRetries() throws InterruptedException {
         long firstFailure = 0;
         while (true) {
             try {
@@ -159,7 +149,7 @@ final class TaskWorker {
                         e.kind() == ApiException.Kind.UNAVAILABLE
                                 || e.kind() == ApiException.Kind.UNKNOWN;
                 if (!mayPass || context.nowMicros() - firstFailure > Micros.of(MAX_OUTAGE)) {
-                    return Result.failed(e.getMessage() + ". " + e.next());
+                    return TaskResult.failed(e.getMessage() + ". " + e.next());
                 }
                 report(progress.state(), "Waiting: " + e.getMessage());
                 sleep(RETRY_DELAY);
@@ -182,22 +172,22 @@ final class TaskWorker {
         return context.stateStore().state().job(id);
     }
 
-    private Result perform() throws InterruptedException {
+    private TaskResult perform() throws InterruptedException {
         if (task.kind() == Kind.SWITCHOVER) {
             return run.changesClients()
                     ? switchOver()
-                    : Result.done("Would move the backup service");
+                    : TaskResult.done("Would move the backup service");
         }
         StateQueries queries = queries();
         Client client = queries.client(String.valueOf(task.client()));
         if (machine == Site.DR && client.view().drAddress().isEmpty()) {
-            return Result.failed(
+            return TaskResult.failed(
                     "It has no stand-in. Give it one: holdfast client enrol %s --dr-address HOST"
                             .formatted(client.name()));
         }
         Optional<String> suspended = queries.suspensionReason(client, queries.activeSite());
         if (suspended.isPresent() && run.changesClients()) {
-            return Result.failed(suspended.get());
+            return TaskResult.failed(suspended.get());
         }
         return switch (task.kind()) {
             case STOP, SHUTDOWN, START, CHECK -> act(client);
@@ -205,9 +195,9 @@ final class TaskWorker {
             case WARM ->
                     run.changesClients()
                             ? warm(client)
-                            : Result.done("Would overwrite it with the newest backup");
+                            : TaskResult.done("Would overwrite it with the newest backup");
             case SAVE, LAST_BACKUP, LAST_WAL, BACKUP ->
-                    run.changesClients() ? backUp(client) : Result.done("Would back it up");
+                    run.changesClients() ? backUp(client) : TaskResult.done("Would back it up");
             case SWITCHOVER -> throw new IllegalStateException("The switchover has no client");
         };
     }
@@ -218,7 +208,7 @@ final class TaskWorker {
 
     // Hooks, checks and guests
 
-    private Result act(Client client) {
+    private TaskResult act(Client client) {
         boolean isGuest = task.kind() != Kind.CHECK && Source.isNamed(task.subject());
         ActionOrder order =
                 ActionOrder.newBuilder()
@@ -249,19 +239,19 @@ final class TaskWorker {
                                     client.id(),
                                     MAX_OUTAGE.plusSeconds(task.timeoutSeconds()))
                             .act(order);
-            return new Result(
+            return new TaskResult(
                     reply.getSucceeded() ? TaskState.DONE : TaskState.FAILED, reply.getMessage());
         } catch (StatusRuntimeException e) {
             return switch (e.getStatus().getCode()) {
                 case UNIMPLEMENTED ->
-                        Result.failed(
+                        TaskResult.failed(
                                 "The agent at " + agent + " is older than release 0.4. Upgrade it");
                 case UNAVAILABLE ->
                         throw ApiException.unavailable(
                                 "The agent at " + agent + " does not answer",
                                 "Start it, and retry");
                 default ->
-                        Result.failed(
+                        TaskResult.failed(
                                 "The agent at "
                                         + agent
                                         + " has refused: "
@@ -278,11 +268,11 @@ final class TaskWorker {
                 || RunPlanner.isInService(state, client, task.subject(), machine);
     }
 
-    private Result warm(Client client) throws InterruptedException {
+    private TaskResult warm(Client client) throws InterruptedException {
         if (job().isEmpty()) {
             Optional<RecoveryPoint> point = choose(client);
             if (needsNoRestore(client) || point.isEmpty()) {
-                return Result.done("There is nothing to apply in advance");
+                return TaskResult.done("There is nothing to apply in advance");
             }
             // Only an original has been backed up for this.
             open(
@@ -290,18 +280,15 @@ final class TaskWorker {
                     point.get(),
                     machine == Site.LOCAL ? Purpose.WARM_OVERWRITE : Purpose.WARM);
         }
-        return resultOf(awaitJob(), "");
+        return TaskResult.of(awaitJob(), "");
     }
 
-    private Result restore(Client client) throws InterruptedException {
+    private TaskResult restore(Client client) throws InterruptedException {
         String source = task.subject();
-        boolean isPreview =
-                run.request().dryRun()
-                        || (run.request().test() && !SourceRestores.isTestable(source));
         if (job().isEmpty()) {
             if (needsNoRestore(client) && !RunPlanner.choosesBackup(run.request())) {
                 confirm(client);
-                return Result.done("Not restored: this machine has the current data");
+                return TaskResult.done("Not restored: this machine has the current data");
             }
             if (run.changesClients()) {
                 finishWalJobs(client);
@@ -315,7 +302,7 @@ final class TaskWorker {
             open(
                     client,
                     point,
-                    isPreview
+                    RestoreReport.isPreview(run, source)
                             ? Purpose.PREVIEW
                             : run.request().test() ? Purpose.TEST : Purpose.RECOVER);
         }
@@ -328,37 +315,8 @@ final class TaskWorker {
             context.stateStore()
                     .submit(RunStore.putScreen(run, index, outcome.getScreen().toByteArray()));
         }
-        return withCaveats(client, job, isPreview);
-    }
-
-    private Result withCaveats(Client client, JobRecord job, boolean isPreview) {
-        UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
-        Optional<CatalogRecord> backup =
-                backups(client).stream().filter(row -> row.piece().equals(piece)).findFirst();
-        String caveat = "";
-        if (backup.filter(row -> !BackupFactsReader.of(context.stateStore().state(), row).isClean())
-                .isPresent()) {
-            caveat =
-                    "The backup is suspect or bad; for an earlier one, run the plan with --last-clean. ";
-        } else if (isPreview
-                && run.request().test()
-                && !(client.view().warm() && SourceRestores.isWarmable(task.subject()))) {
-            caveat = "It is not warm, so it was only compared, and a run takes longer. ";
-        }
-        String time =
-                JobPlanner.output(job)
-                        .param("until")
-                        .or(() ->
-                                backup.map(row ->
-                                        Instant.ofEpochSecond(
-                                                        RecoveryPoint.microsOf(row) / 1_000_000)
-                                                .toString()))
-                        .map(moment -> "As of " + moment + ". ")
-                        .orElse("");
-        Result result = resultOf(job, caveat + time);
-        return result.state() == TaskState.DONE && !caveat.isEmpty()
-                ? new Result(TaskState.WARNING, result.message())
-                : result;
+        return new RestoreReport(context.stateStore().state(), run, task, client, job)
+                .result(() -> backups(client));
     }
 
     /** Lets the newest WAL become a backup. */
@@ -410,9 +368,12 @@ final class TaskWorker {
     }
 
     private void open(Client client, RecoveryPoint point, Purpose purpose) {
-        context.open(
+        StateCommand.JobOpened restore =
                 SourceRestores.open(
-                        queries(), client, machine, point, purpose, run.request().trusted(), id));
+                        queries(), client, machine, point, purpose, run.request().trusted(), id);
+        // A move has checked its copies before it stopped anything.
+        boolean isGuarded = run.request().to() == null && !needsNoRestore(client);
+        context.open(isGuarded ? SourceRestores.guarded(restore, point.source()) : restore);
         if (run.changesClients()) {
             context.audit()
                     .note(
@@ -490,21 +451,12 @@ final class TaskWorker {
         }
     }
 
-    private static Result resultOf(JobRecord job, String prefix) {
-        return switch (job.state()) {
-            case COMPLETE -> Result.done((prefix + job.message()).strip());
-            case COMPLETE_WITH_WARNINGS ->
-                    new Result(TaskState.WARNING, (prefix + job.message()).strip());
-            default -> Result.failed(job.message());
-        };
-    }
-
     // Backups
 
-    private Result backUp(Client client) throws InterruptedException {
+    private TaskResult backUp(Client client) throws InterruptedException {
         if (job().isEmpty()) {
             if (task.kind() == Kind.LAST_WAL && storeWal(client)) {
-                return Result.done("All of its WAL is stored");
+                return TaskResult.done("All of its WAL is stored");
             }
             try {
                 openBackup(client);
@@ -512,25 +464,26 @@ final class TaskWorker {
                 if (task.kind() != Kind.BACKUP) {
                     throw e;
                 }
-                return new Result(TaskState.WARNING, "No backup was started: " + e.getMessage());
+                return new TaskResult(
+                        TaskState.WARNING, "No backup was started: " + e.getMessage());
             }
         }
         if (task.kind() == Kind.BACKUP) {
-            return Result.done("Started; the run does not wait for it");
+            return TaskResult.done("Started; the run does not wait for it");
         }
         JobRecord job = awaitJob();
         if (task.kind() == Kind.SAVE) {
             return job.state().isComplete()
-                    ? Result.done(
+                    ? TaskResult.done(
                             "Its outdated data is kept as backup " + JobPlanner.pieceIdFor(id))
-                    : Result.failed(
+                    : TaskResult.failed(
                             "Its outdated data is not backed up; if there is none, skip this. "
                                     + job.message());
         }
         // A restore would pass over such a backup, and take an earlier one.
         return job.row().filter(this::lacksDataOfRun).isPresent()
-                ? Result.failed("The last backup is incomplete: " + job.message())
-                : job.state().isComplete() ? Result.done("") : Result.failed(job.message());
+                ? TaskResult.failed("The last backup is incomplete: " + job.message())
+                : job.state().isComplete() ? TaskResult.done("") : TaskResult.failed(job.message());
     }
 
     private boolean lacksDataOfRun(CatalogRecord backup) {
@@ -604,7 +557,7 @@ final class TaskWorker {
     // Switchover
 
     /** The leader of the other site repeats this task, and finds it done. */
-    private Result switchOver() {
+    private TaskResult switchOver() {
         if (queries().activeSite() != machine) {
             context.switchover()
                     .accept(
@@ -616,6 +569,6 @@ final class TaskWorker {
                                     0,
                                     null));
         }
-        return Result.done("Site " + machine.word() + " is active");
+        return TaskResult.done("Site " + machine.word() + " is active");
     }
 }

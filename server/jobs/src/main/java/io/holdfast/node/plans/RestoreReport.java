@@ -1,0 +1,110 @@
+package io.holdfast.node.plans;
+
+import io.holdfast.node.api.PlanRun;
+import io.holdfast.node.api.PlanRun.Kind;
+import io.holdfast.node.api.PlanRun.Task;
+import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.state.BackupFactsReader;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.EndReason;
+import io.holdfast.standard.Source;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/** Turns the ended job of a restore task into its result, with the age of the data and what the operator must know of it. */
+record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, JobRecord job) {
+    /** Whether the run only compares a source with its target. */
+    static boolean isPreview(PlanRun run, String source) {
+        return run.request().dryRun()
+                || (run.request().test() && !SourceRestores.isTestable(source));
+    }
+
+    /** @param history the client's backups */
+    TaskResult result(Supplier<List<CatalogRecord>> history) {
+        if (job.reason() == EndReason.TARGET_IN_USE) {
+            return TaskResult.failed(
+                    "%s. Give that up with: holdfast %s. Or keep the machine's data: holdfast client confirm %s"
+                            .formatted(job.message(), overwriteCommand(), client.name()));
+        }
+        if (job.reason() == EndReason.REFUSED && awaitsStopInDryRun()) {
+            return new TaskResult(
+                    TaskState.WARNING,
+                    "Not previewed, perhaps only because a dry run stops nothing: "
+                            + job.message());
+        }
+        if (!job.state().isComplete()) {
+            return TaskResult.failed(job.message());
+        }
+        List<CatalogRecord> backups = history.get();
+        UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
+        Optional<CatalogRecord> backup =
+                backups.stream().filter(row -> row.piece().equals(piece)).findFirst();
+        String caveat = backup.map(row -> caveat(row, backups)).orElse("");
+        String time =
+                JobPlanner.output(job)
+                        .param("until")
+                        .or(() -> backup.map(RestoreReport::timeOf))
+                        .map(moment -> "As of " + moment + ". ")
+                        .orElse("");
+        TaskResult result = TaskResult.of(job, caveat + time);
+        return caveat.isEmpty() ? result : new TaskResult(TaskState.WARNING, result.message());
+    }
+
+    private String overwriteCommand() {
+        String source = task.subject();
+        if (run.request().test()) {
+            return "client warm " + client.name() + " --overwrite";
+        }
+        return "restore %s:%s --target %2$s --overwrite%s"
+                .formatted(
+                        client.name(), source, Source.isNamed(source) ? "" : " changed --delete");
+    }
+
+    /** A database or guest cannot be restored, nor previewed, while it runs. */
+    private boolean awaitsStopInDryRun() {
+        return run.request().dryRun()
+                && Source.isNamed(task.subject())
+                && run.tasks().stream()
+                        .filter(other -> other.kind() == Kind.STOP || other.kind() == Kind.SHUTDOWN)
+                        .anyMatch(other ->
+                                other.clientName().equals(task.clientName())
+                                        && other.machine().equals(task.machine()));
+    }
+
+    private static String timeOf(CatalogRecord backup) {
+        return Instant.ofEpochSecond(RecoveryPoint.microsOf(backup) / 1_000_000).toString();
+    }
+
+    private String caveat(CatalogRecord backup, List<CatalogRecord> backups) {
+        if (!BackupFactsReader.of(state, backup).isClean()) {
+            return "The backup is suspect or bad; for an earlier one, run the plan with --last-clean. ";
+        }
+        if (hasIncompleteSince(backup, backups)) {
+            return "This backup or a later one is incomplete; see: holdfast backups --client %s. "
+                    .formatted(client.name());
+        }
+        boolean isWarm = client.view().warm() && SourceRestores.isWarmable(task.subject());
+        return run.request().test() && isPreview(run, task.subject()) && !isWarm
+                ? "It is not warm, so it was only compared, and a run takes longer. "
+                : "";
+    }
+
+    private boolean hasIncompleteSince(CatalogRecord chosen, List<CatalogRecord> backups) {
+        long until = Objects.requireNonNullElse(run.request().atMicros(), Long.MAX_VALUE);
+        return backups.stream()
+                .filter(row ->
+                        row.backupTimeMicros() >= RecoveryPoint.microsOf(chosen)
+                                && row.backupTimeMicros() <= until)
+                .filter(row -> BackupFactsReader.of(state, row).unconfirmed().isEmpty())
+                .anyMatch(row ->
+                        new RecoveryPoint(task.subject(), row, Optional.empty()).isIncomplete());
+    }
+}
