@@ -24,6 +24,7 @@ class PlansController {
     }
 
     /** Lists the plans with their readiness. */
+    @AllowNodes("forwards reads to the leader")
     @Get
     List<PlanApi.PlanReadiness> plans(HttpRequest<?> request) {
         return ControllerSupport.asCaller(request, api::plans);
@@ -38,12 +39,14 @@ class PlansController {
     }
 
     /** Lists runs and tests, newest first. */
+    @AllowNodes("forwards reads to the leader")
     @Get("/runs")
     List<PlanRun> runs(HttpRequest<?> request) {
         return ControllerSupport.asCaller(request, api::planRuns);
     }
 
     /** Returns one run or test. */
+    @AllowNodes("forwards reads to the leader")
     @Get("/runs/{id}")
     PlanRun run(HttpRequest<?> request, String id) {
         UUID run = ControllerSupport.parseUuid("run", id);
@@ -51,6 +54,7 @@ class PlansController {
     }
 
     /** Returns the screens of a test's guests. */
+    @AllowNodes("forwards reads to the leader")
     @Get("/runs/{id}/screens")
     List<PlanApi.GuestScreen> screens(HttpRequest<?> request, String id) {
         UUID run = ControllerSupport.parseUuid("run", id);
