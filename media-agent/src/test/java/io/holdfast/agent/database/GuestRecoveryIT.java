@@ -298,6 +298,18 @@ class GuestRecoveryIT extends LibvirtMachine {
     }
 
     @Test
+    void theFirstBackupOfAStartedGuestWaitsForItsAgent() throws Exception {
+        Backup backup = linux("young", "", "");
+        sh("virsh undefine young");
+        complete(host.restore(backup, "libvirt://young?warm"));
+        complete(host.restore(backup, "libvirt://young?start"));
+
+        Backup first = host.backup("libvirt://young").complete();
+
+        assertThat(first.run().log.toString()).contains("has frozen the file systems");
+    }
+
+    @Test
     void aGuestThatDoesNotBootFailsItsTest() throws Exception {
         Backup panics = linux("broken", "rdinit=/missing", "");
         assertThat(failed(host.restore(panics, "libvirt://broken?test")))

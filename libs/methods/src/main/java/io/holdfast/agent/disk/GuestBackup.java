@@ -59,6 +59,7 @@ final class GuestBackup {
      * @param trackChanges whether the backup may leave a checkpoint
      */
     void run(Set<String> skipped, boolean trackChanges) throws IOException {
+        GuestPower.awaitBoot(host, uuid, monitor);
         String xml = host.virsh("dumpxml", uuid, "--inactive", "--security-info");
         GuestDefinition live = new GuestDefinition(host.virsh("dumpxml", uuid));
         List<GuestDefinition.Disk> disks =

@@ -5,14 +5,42 @@ import io.holdfast.agent.piece.JobMonitor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Starts and shuts down the libvirt guests of this host. */
 public final class GuestPower {
     /** A guest that is still booting misses the request, so it is repeated. */
     private static final Duration REQUEST_INTERVAL = Duration.ofSeconds(5);
 
+    /** By UUID, the {@link System#nanoTime} at which this agent has started a guest. */
+    private static final Map<String, Long> STARTS = new ConcurrentHashMap<>();
+
     private GuestPower() {}
+
+    static void noteStart(String uuid) {
+        STARTS.put(uuid, System.nanoTime());
+    }
+
+    /**
+     * Waits for the guest agent of a guest that this agent has just started. If that connects during a backup job, libvirt 9
+     * drops the event, and no later backup can freeze the guest.
+     */
+    static void awaitBoot(LibvirtHost host, String uuid, JobMonitor monitor) throws IOException {
+        Long started = STARTS.remove(uuid);
+        if (started == null) {
+            return;
+        }
+        monitor.say("libvirt", "the guest was started recently, so the backup waits for its boot");
+        while (System.nanoTime() - started < host.bootTimeout().toNanos()
+                && host.state(uuid).equals(LibvirtHost.RUNNING)
+                && new GuestDefinition(host.virsh("dumpxml", uuid))
+                        .value(GuestSnapshot.GUEST_AGENT_XPATH)
+                        .equals("disconnected")) {
+            LibvirtHost.pause(monitor);
+        }
+    }
 
     /**
      * Asks a guest to shut down, and waits until it is off. Never forces it off. A guest that is not defined, as on a new host, is off.
@@ -56,6 +84,7 @@ public final class GuestPower {
         String uuid = host.requireGuestUuid(name);
         if (!host.isActive(uuid)) {
             host.virsh("start", uuid);
+            noteStart(uuid);
         }
         String state = host.state(uuid);
         if (!state.equals(LibvirtHost.RUNNING)) {

@@ -228,6 +228,7 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
     }
 
     private void start(String uuid) throws IOException {
+        GuestPower.noteStart(uuid);
         Optional<LiveRestore> live = LiveRestore.find(host, stored, uuid);
         if (live.isPresent()) {
             live.get().run();

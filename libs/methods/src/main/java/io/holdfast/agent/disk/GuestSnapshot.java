@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  */
 final class GuestSnapshot implements AutoCloseable {
     private static final String BITMAP_PREFIX = "holdfast-changes-";
-    private static final String GUEST_AGENT_XPATH =
+    static final String GUEST_AGENT_XPATH =
             "devices/channel/target[@name='org.qemu.guest_agent.0']/@state";
 
     private final LibvirtHost host;
