@@ -51,6 +51,7 @@ final class TargetSync implements AutoCloseable {
     private final FileScanner scanner = new FileScanner(FileScanner.Rules.of(List.of()));
     private long removed;
     private long unjudged;
+    private long beyondMountPoints;
 
     /** What a restore does beyond writing the backup's files. */
     enum Mode {
@@ -131,12 +132,16 @@ final class TargetSync implements AutoCloseable {
             return;
         }
         monitor.phase("compare");
+        boolean isRecorded = record.state().isPresent();
+        boolean[] hasEqualFiles = {false};
         walk.run(
                 new TargetWalk.Visitor() {
                     @Override
                     public void inBoth(byte[] path, FileScanner.Stat stat, ManifestEntry entry)
                             throws IOException {
-                        if (!index.isUntouched(path, stat)
+                        if (!isRecorded && OverwriteCheck.looksUnchanged(entry, stat)) {
+                            hasEqualFiles[0] = true; // the error names one that differs
+                        } else if (!index.isUntouched(path, stat)
                                 && !isFromInterruptedUpdate(
                                         path, stat, entry.attributes().modified())) {
                             throw foreignWrite(path);
@@ -151,6 +156,11 @@ final class TargetSync implements AutoCloseable {
                         }
                     }
                 });
+        if (hasEqualFiles[0]) {
+            throw WarmCopy.inUse(
+                    PathBytes.text(spec.target())
+                            + " is not a warm copy, though each of its files has the backup's size and time");
+        }
     }
 
     /** An update gives a file the backup's time, whereas a write by others gives it the present time. */
@@ -184,7 +194,7 @@ final class TargetSync implements AutoCloseable {
         return WarmCopy.inUse(
                 record.state().isPresent()
                         ? "Somebody else has written " + file
-                        : "The machine has data from before it was warm, or from its time in service, such as "
+                        : "It is not a warm copy, and has data that the backup lacks, such as "
                                 + file);
     }
 
@@ -300,7 +310,7 @@ final class TargetSync implements AutoCloseable {
     void preview() throws IOException {
         if (options.mode() != Mode.ADD) {
             walk.run(new Removal(true, (_, _, _) -> {}));
-            warnOfUnjudged();
+            warnOfLeftovers();
         }
     }
 
@@ -325,13 +335,18 @@ final class TargetSync implements AutoCloseable {
     private void removeExtras(RestoredFiles restored) throws IOException {
         monitor.phase("remove");
         walk.run(new Removal(false, restored));
-        warnOfUnjudged();
+        warnOfLeftovers();
         if (removed > 0) {
             Posix.syncfs(targetFd, spec.target());
         }
     }
 
-    private void warnOfUnjudged() {
+    private void warnOfLeftovers() {
+        if (beyondMountPoints > 0) {
+            monitor.warn(
+                    "Nothing is removed beyond a mount point; make it a source of its own for that. Files and folders there that the backup lacks: "
+                            + beyondMountPoints);
+        }
         if (unjudged > 0) {
             monitor.warn(
                     "Nothing is removed, because this backup does not record what it excluded: it is imported, or older than release 0.4. Files and folders that it lacks: "
@@ -397,6 +412,12 @@ final class TargetSync implements AutoCloseable {
         @Override
         public void kept(byte[] path, String reason) {
             monitor.info(path, "stays: " + reason);
+        }
+
+        @Override
+        public void beyondMountPoint(byte[] path) {
+            beyondMountPoints++;
+            kept(path, "it is beyond a mount point");
         }
     }
 

@@ -49,6 +49,16 @@ final class TargetWalk implements AutoCloseable {
 
         /** The backup lacks this, but it must stay. */
         default void kept(byte[] path, String reason) {}
+
+        /** This would be extra, were it not beyond a mount point. */
+        default void beyondMountPoint(byte[] path) {}
+    }
+
+    /** What it means in a folder that the backup lacks a name. */
+    private enum Reach {
+        EXTRA,
+        BEYOND_MOUNT_POINT,
+        NOTHING
     }
 
     /** @param home the agent's folder for data, whose folder {@code cache} takes scratch files */
@@ -81,13 +91,13 @@ final class TargetWalk implements AutoCloseable {
         try {
             if (top.type() == ManifestEntry.Type.DIRECTORY) {
                 piece.expectWalk(top);
-                var _ = visitContents(TreePath.ROOT, top, true, visitor);
+                var _ = visitContents(TreePath.ROOT, top, Reach.EXTRA, visitor);
             } else {
                 var _ =
                         visit(
                                 TreePath.ROOT.child(RestoreJob.singleFileName(piece)),
                                 top,
-                                true,
+                                Reach.EXTRA,
                                 visitor);
             }
         } catch (UncheckedIOException e) {
@@ -97,15 +107,12 @@ final class TargetWalk implements AutoCloseable {
 
     /** Visits one path, and what is below it, as one that the backup lacks. Returns whether all of it is extra. */
     boolean runAt(TreePath path, Visitor visitor) throws IOException {
-        return visit(path, null, true, visitor);
+        return visit(path, null, Reach.EXTRA, visitor);
     }
 
-    /**
-     * @param inScope false where nothing may count as extra
-     * @return whether everything in the folder is extra
-     */
+    /** @return whether everything in the folder is extra */
     private boolean visitContents(
-            TreePath folder, @Nullable ManifestEntry stored, boolean inScope, Visitor visitor)
+            TreePath folder, @Nullable ManifestEntry stored, Reach reach, Visitor visitor)
             throws IOException {
         byte[] path = folder.bytes();
         try (ExternalSorter names = new ExternalSorter(scratchFolder, SORT_MEMORY_BYTES)) {
@@ -121,7 +128,7 @@ final class TargetWalk implements AutoCloseable {
             boolean isExempt =
                     (hasMarker[0] && ChunkStoreExclusion.isStore(folders, path))
                             || scope.isExcludedCache(folders.open(path));
-            if (isExempt && inScope) {
+            if (isExempt && reach == Reach.EXTRA) {
                 visitor.kept(path, "it is a cache or a Holdfast store");
             }
             PeekingIterator<ManifestEntry> entries =
@@ -139,7 +146,7 @@ final class TargetWalk implements AutoCloseable {
                         visit(
                                 folder.child(name),
                                 isStored ? entries.next() : null,
-                                inScope && !isExempt,
+                                isExempt ? Reach.NOTHING : reach,
                                 visitor);
             }
             return isAllExtra;
@@ -147,8 +154,7 @@ final class TargetWalk implements AutoCloseable {
     }
 
     /** @return whether the path is extra */
-    private boolean visit(
-            TreePath at, @Nullable ManifestEntry entry, boolean inScope, Visitor visitor)
+    private boolean visit(TreePath at, @Nullable ManifestEntry entry, Reach reach, Visitor visitor)
             throws IOException {
         monitor.checkCancelled();
         byte[] path = at.bytes();
@@ -175,22 +181,28 @@ final class TargetWalk implements AutoCloseable {
             }
             // A source or a chosen path is a starting point, even if it is a mount point.
             boolean isStart = !isChosen || root.include().isStart(path);
-            boolean isBarrier = !isStart && isMountPoint(path, stat);
-            if (isBarrier && inScope) {
+            boolean isBarrier = reach == Reach.EXTRA && !isStart && isMountPoint(path, stat);
+            if (isBarrier) {
                 visitor.kept(path, "it is a mount point, below which nothing is removed");
             }
-            var _ = visitContents(at, entry, inScope && !isBarrier, visitor);
+            var _ = visitContents(at, entry, isBarrier ? Reach.BEYOND_MOUNT_POINT : reach, visitor);
             return false;
         }
-        if (!inScope || !isChosen) {
+        if (reach == Reach.NOTHING || !isChosen) {
             return false;
         }
         Optional<String> reason =
                 isMountPoint(path, stat)
                         ? Optional.of("it is a mount point")
                         : scope.reasonToKeep(path, stat);
+        if (reach == Reach.BEYOND_MOUNT_POINT) {
+            if (reason.isEmpty() && !PathBytes.text(at.name()).equals("lost+found")) {
+                visitor.beyondMountPoint(path);
+            }
+            return false;
+        }
         reason.ifPresent(why -> visitor.kept(path, why));
-        if (reason.isPresent() || (isFolder && !visitContents(at, null, true, visitor))) {
+        if (reason.isPresent() || (isFolder && !visitContents(at, null, Reach.EXTRA, visitor))) {
             return false;
         }
         visitor.extra(folders.open(RestoreFolderManager.parent(path)), path, stat);

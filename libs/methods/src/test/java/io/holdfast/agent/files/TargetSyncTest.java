@@ -268,7 +268,8 @@ class TargetSyncTest {
                 Path disk = write(dir, "disk/extra").getParent();
                 assumeTrue(run("mount", "--bind", disk, Files.createDirectories(mount)) == 0);
             }
-            restore(EXACT);
+            assertThat(restore(EXACT).getState()).isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
+            assertThat(log).contains("a/extra: stays: it is beyond a mount point");
             assertThat(mounts).allSatisfy(mount -> assertThat(mount.resolve("extra")).exists());
         } finally {
             for (Path mount : mounts) {
@@ -294,7 +295,9 @@ class TargetSyncTest {
 
         assertThat(assertExact(EXACT).getFilesTotal()).isZero();
         assertThat(WarmCopy.exists(home, target.toString())).as("handed over").isFalse();
-        assertFollowingStops("a/one");
+        assertFollowingStops("");
+        write(target, "written-in-service");
+        assertFollowingStops("written-in-service");
     }
 
     @Test
