@@ -129,6 +129,9 @@ class PlansIT {
         assertThat(cluster.says(0, "ls", saved)).contains("late");
 
         awaitCopy(State.STOPPED);
+        cluster.sh("echo after the move >dr/late");
+        assertThat(cluster.says(0, "client", "warm", "crit", "--overwrite", "--dry-run"))
+                .contains("late", "1 would be removed");
         cluster.says(0, "client", "warm", "crit", "--overwrite");
         cluster.sh("echo 5 >>local/orders");
         backUpAndAwait(State.CURRENT);
@@ -169,6 +172,40 @@ class PlansIT {
         assertThat(cluster.says(6, "plan", "run", "shop", "--yes")).contains("is incomplete");
 
         cluster.sh("diff -r whole dr");
+    }
+
+    @Test
+    void aRunDoesNotReplaceAMachineThatStillWorks() throws Exception {
+        cluster.sh("echo 2 >>local/orders");
+        cluster.says(0, "switchover", "--to", "dr", "--yes");
+
+        assertThat(cluster.says(1, "plan", "run", "shop", "--yes"))
+                .contains("still answers", "plan run shop --to dr");
+        assertThat(cluster.folder.resolve("hooks.log")).doesNotExist();
+
+        cluster.awaitStatus(status -> status.replication().equals("SYNC"));
+        cluster.says(0, "plan", "run", "shop", "--to", "dr", "--yes");
+        cluster.sh("diff -r local dr");
+
+        cluster.says(0, "switchover", "--to", "local", "--yes");
+        assertThat(cluster.says(1, "plan", "test", "shop")).contains("Not tested");
+    }
+
+    @Test
+    void productionIsNotLeftStopped() throws Exception {
+        assertThat(
+                        cluster.holdfast
+                                .execute("plan", "run", "shop", "--at", "2020-01-01", "--yes")
+                                .err())
+                .contains("no suitable backup of crit");
+        assertThat(cluster.folder.resolve("hooks.log")).doesNotExist();
+
+        cluster.sh("touch stop.fails");
+        cluster.says(1, "plan", "run", "shop", "--last-clean", "--yes");
+        assertThat(cluster.says(0, "plan", "cancel", "shop")).endsWith("holdfast plan run shop\n");
+        cluster.says(0, "plan", "run", "shop", "--yes");
+        assertThat(cluster.folder.resolve("hooks.log"))
+                .hasContent("stop local\nstart local\ncheck local");
     }
 
     @Test

@@ -84,8 +84,11 @@ public interface PlanApi {
     /** @param png in base64 */
     record GuestScreen(String client, String source, String png) {}
 
-    /** @param overwrite whether to replace what others have written to the stand-in */
-    record WarmRequest(String client, boolean overwrite, @Nullable String reason) {}
+    /**
+     * @param overwrite whether to replace what others have written to the stand-in
+     * @param dryRun only lists what an update with {@code overwrite} would replace and remove
+     */
+    record WarmRequest(String client, boolean overwrite, boolean dryRun, @Nullable String reason) {}
 
     record WarmJobs(List<UUID> jobs) {}
 

@@ -73,6 +73,10 @@ public record PlanRun(
         /** Starts the first backup of the recovered machine. */
         BACKUP;
 
+        public boolean stops() {
+            return this == STOP || this == SHUTDOWN;
+        }
+
         public String words() {
             return Letters.lower(name()).replace('_', ' ').replace("wal", "WAL");
         }

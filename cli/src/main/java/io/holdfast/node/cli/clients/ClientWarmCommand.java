@@ -32,6 +32,11 @@ final class ClientWarmCommand extends ApiCommand {
                     "Resume following although others have written to the stand-in. Their files and blocks are lost. A stand-in that is in service is refused.")
     private boolean overwrite;
 
+    @Option(
+            names = {"-n", "--dry-run"},
+            description = "Only show what --overwrite would replace and remove.")
+    private boolean dryRun;
+
     @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, for the audit log.")
     private @Nullable String reason;
 
@@ -41,9 +46,11 @@ final class ClientWarmCommand extends ApiCommand {
         for (String client : clients) {
             ids.addAll(
                     cluster.write(api ->
-                                    api.warm(new PlanApi.WarmRequest(client, overwrite, reason)))
+                                    api.warm(
+                                            new PlanApi.WarmRequest(
+                                                    client, overwrite, dryRun, reason)))
                             .jobs());
-            output.note("Updating the stand-in of " + client + ".");
+            output.note((dryRun ? "Comparing" : "Updating") + " the stand-in of " + client + ".");
         }
         List<JobView> jobs =
                 ids.stream()

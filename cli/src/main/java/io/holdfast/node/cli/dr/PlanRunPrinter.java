@@ -10,7 +10,6 @@ import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
-import io.holdfast.standard.Site;
 import io.holdfast.standard.TimeSpan;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -110,18 +109,7 @@ final class PlanRunPrinter {
         lines.add(
                 "The %s of plan %s at %s is %s."
                         .formatted(run.noun(), run.request().plan(), run.site(), run.state()));
-        if (run.state() == PlanRun.State.STOPPED) {
-            lines.add(
-                    "Remove the cause, then: holdfast plan retry %1$s. Or go on without: holdfast plan skip %1$s"
-                            .formatted(run.id()));
-        } else if (run.state() == PlanRun.State.RUNNING) {
-            lines.add("Follow it with: holdfast plan runs " + run.id() + " --wait");
-        } else if (run.changesClients()
-                && Site.LOCAL.word().equals(run.request().to())
-                && run.state() != PlanRun.State.CANCELLED) {
-            lines.add(
-                    "The stand-ins keep their data. Once the applications work, let each warm one follow again: holdfast client warm CLIENT --overwrite");
-        }
+        lines.addAll(PlanAdvice.of(run));
         return String.join("\n", lines);
     }
 

@@ -80,6 +80,6 @@ public record PlanService(
 
     @Override
     public WarmJobs warm(WarmRequest request) {
-        return new WarmJobs(follower.update(request.client(), request.overwrite()));
+        return new WarmJobs(follower.update(request));
     }
 }

@@ -59,7 +59,9 @@ public final class PlanHealthChecks {
                         "The stand-in of client %s does not follow the backups of %s: %s"
                                 .formatted(copy.clientName(), copy.source(), copy.message()),
                         isStopped
-                                ? "holdfast client warm " + copy.clientName() + " --overwrite"
+                                ? "holdfast client warm "
+                                        + copy.clientName()
+                                        + " --overwrite --dry-run"
                                 : "holdfast jobs " + copy.job()));
     }
 

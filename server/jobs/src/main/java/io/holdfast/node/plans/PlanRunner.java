@@ -242,6 +242,24 @@ public final class PlanRunner implements Runnable {
         }
     }
 
+    /** A mistyped time must not stop production. */
+    private static void requireBackupsBeforeStop(PlanContext context, PlanRun run) {
+        if (!RunPlanner.choosesBackup(run.request())
+                || run.tasks().stream().noneMatch(task -> task.kind().stops())) {
+            return;
+        }
+        for (Task task : run.tasks()) {
+            if (task.kind() == PlanRun.Kind.RESTORE) {
+                var _ =
+                        new TaskLookup(context, run, task)
+                                .require(
+                                        context.stateStore()
+                                                .queries()
+                                                .client(String.valueOf(task.client())));
+            }
+        }
+    }
+
     /**
      * Stores a new run, which the leader then picks up. A run cancels the tests and stopped runs of its clients.
      *
@@ -255,6 +273,7 @@ public final class PlanRunner implements Runnable {
             return known.get().run();
         }
         PlanRun run = RunPlanner.plan(queries, request, by, context.now());
+        requireBackupsBeforeStop(context, run);
         List<RunStore.Stored> rivals =
                 RunStore.all(queries.state()).stream()
                         .filter(other ->

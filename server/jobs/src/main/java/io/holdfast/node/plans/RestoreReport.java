@@ -1,7 +1,6 @@
 package io.holdfast.node.plans;
 
 import io.holdfast.node.api.PlanRun;
-import io.holdfast.node.api.PlanRun.Kind;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.node.jobs.JobPlanner;
@@ -73,7 +72,7 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
         return run.request().dryRun()
                 && Source.isNamed(task.subject())
                 && run.tasks().stream()
-                        .filter(other -> other.kind() == Kind.STOP || other.kind() == Kind.SHUTDOWN)
+                        .filter(other -> other.kind().stops())
                         .anyMatch(other ->
                                 other.clientName().equals(task.clientName())
                                         && other.machine().equals(task.machine()));

@@ -85,7 +85,8 @@ public final class RunPlanner {
             addHooksInReverse(Kind.SHUTDOWN, this::machineOf, this::isInService);
         } else if (!request.test()
                 && site == Site.LOCAL
-                && allTargets().allMatch(this::isInService)) {
+                && allTargets().allMatch(this::isInService)
+                && !mayBeStopped()) {
             throw ApiException.refused(
                     "Plan "
                             + plan.name()
@@ -95,7 +96,8 @@ public final class RunPlanner {
         }
         targets.forEach(this::addStep);
         if (!request.test() && !request.dryRun()) {
-            clients()
+            clients().stream()
+                    .filter(client -> !leavesServerStopped(client))
                     .forEach(client ->
                             add(Kind.BACKUP, client, machineOf(client), "", Duration.ZERO));
             endStage("first backups", null);
@@ -127,6 +129,27 @@ public final class RunPlanner {
                 null,
                 stages,
                 tasks);
+    }
+
+    /** Whether the plan's last run has not completed, so that its applications may need their start. */
+    private boolean mayBeStopped() {
+        return RunStore.all(queries.state()).stream()
+                .map(RunStore.Stored::run)
+                .filter(run -> run.changesClients() && run.request().plan().equals(plan.name()))
+                .limit(1)
+                .anyMatch(run ->
+                        run.state() == PlanRun.State.CANCELLED
+                                || run.state() == PlanRun.State.STOPPED);
+    }
+
+    /** A PostgreSQL server that no hook starts cannot be backed up. */
+    private boolean leavesServerStopped(Client client) {
+        return targets.entrySet().stream()
+                .filter(step -> step.getKey().start().isEmpty())
+                .flatMap(step -> step.getValue().stream())
+                .filter(target -> target.client().equals(client))
+                .flatMap(target -> target.sources().stream())
+                .anyMatch(WalSource::isBase);
     }
 
     private Stream<Plans.Target> allTargets() {

@@ -180,7 +180,9 @@ public final class RunRules {
                             message
                                     + (task.state() == TaskState.FAILED
                                             ? ", after: " + old.message()
-                                            : "");
+                                            : task.state() == TaskState.RUNNING
+                                                    ? "; it had begun, and a hook runs on until its timeout"
+                                                    : "");
                     return filter.test(task)
                             ? task.with(
                                     new PlanRun.Progress(

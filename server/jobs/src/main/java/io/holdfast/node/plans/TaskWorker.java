@@ -4,11 +4,9 @@ import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.ActionOrder;
 import io.holdfast.agent.proto.v1.ActionReply;
 import io.holdfast.agent.proto.v1.Outcome;
-import io.holdfast.catalog.CatalogRow;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.BackupFacts;
-import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Kind;
@@ -21,7 +19,6 @@ import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.LateBackup;
 import io.holdfast.node.plans.SourceRestores.Purpose;
 import io.holdfast.node.state.MachinesInService;
-import io.holdfast.node.state.MergedCatalogReader;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
@@ -41,13 +38,10 @@ import io.holdfast.standard.Uuid7;
 import io.holdfast.standard.WalSource;
 import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -70,6 +64,7 @@ final class TaskWorker {
     private final int index;
     private final Task task;
     private final Site machine;
+    private final TaskLookup lookup;
     private final UUID id;
     private final Thread owner = Thread.currentThread();
     private volatile PlanRun.Progress progress;
@@ -81,6 +76,7 @@ final class TaskWorker {
         this.index = index;
         this.task = run.tasks().get(index);
         this.machine = Site.ofWord(task.machine());
+        this.lookup = new TaskLookup(context, run, task);
         this.progress = task.progress();
         UUID hash = StateQueries.idOf(run.id() + "/" + index + "/" + task.attempt());
         this.id =
@@ -202,10 +198,6 @@ final class TaskWorker {
         };
     }
 
-    private boolean isOtherMachine(Client client) {
-        return machine != MachinesInService.addressedMachine(client.view(), queries().activeSite());
-    }
-
     // Hooks, checks and guests
 
     private TaskResult act(Client client) {
@@ -229,7 +221,7 @@ final class TaskWorker {
                         .setAction(task.kind().words())
                         .build();
         Endpoint agent =
-                (isOtherMachine(client) ? queries().resolvingAt(machine) : queries())
+                (lookup.isOtherMachine(client) ? queries().resolvingAt(machine) : queries())
                         .agentOf(client);
         try {
             ActionReply reply =
@@ -239,8 +231,10 @@ final class TaskWorker {
                                     client.id(),
                                     MAX_OUTAGE.plusSeconds(task.timeoutSeconds()))
                             .act(order);
-            return new TaskResult(
-                    reply.getSucceeded() ? TaskState.DONE : TaskState.FAILED, reply.getMessage());
+            return reply.getSucceeded()
+                    ? TaskResult.done(reply.getMessage())
+                    : TaskResult.failed(
+                            "On its machine at " + machine.word() + ": " + reply.getMessage());
         } catch (StatusRuntimeException e) {
             return switch (e.getStatus().getCode()) {
                 case UNIMPLEMENTED ->
@@ -262,15 +256,20 @@ final class TaskWorker {
 
     // Restores
 
+    private boolean isReplicated(Client client) {
+        return MachinesInService.of(context.stateStore().state(), client.id())
+                .isReplicated(task.subject());
+    }
+
     private boolean needsNoRestore(Client client) {
-        ClusterState state = context.stateStore().state();
-        return MachinesInService.of(state, client.id()).isReplicated(task.subject())
-                || RunPlanner.isInService(state, client, task.subject(), machine);
+        return isReplicated(client)
+                || RunPlanner.isInService(
+                        context.stateStore().state(), client, task.subject(), machine);
     }
 
     private TaskResult warm(Client client) throws InterruptedException {
         if (job().isEmpty()) {
-            Optional<RecoveryPoint> point = choose(client);
+            Optional<RecoveryPoint> point = lookup.choose(client);
             if (needsNoRestore(client) || point.isEmpty()) {
                 return TaskResult.done("There is nothing to apply in advance");
             }
@@ -288,20 +287,27 @@ final class TaskWorker {
         if (job().isEmpty()) {
             if (needsNoRestore(client) && !RunPlanner.choosesBackup(run.request())) {
                 confirm(client);
-                return TaskResult.done("Not restored: this machine has the current data");
+                return run.request().test() && !isReplicated(client)
+                        ? TaskResult.failed("Not tested: this machine is in service")
+                        : TaskResult.done("Not restored: this machine has the current data");
+            }
+            if (run.request().to() == null
+                    && !run.request().test()
+                    && !needsNoRestore(client)
+                    && lookup.replacesLiveMachine(client)) {
+                return TaskResult.failed(
+                        "Its machine at %s is in service and still answers, so it may have newer data. Skip this to leave it there, or shut that machine off and retry. To move it without loss: holdfast plan run %s --to %s"
+                                .formatted(
+                                        machine.peer().word(),
+                                        run.request().plan(),
+                                        machine.word()));
             }
             if (run.changesClients()) {
                 finishWalJobs(client);
             }
-            RecoveryPoint point =
-                    choose(client)
-                            .orElseThrow(() ->
-                                    ApiException.notFound(
-                                            "There is no suitable backup of " + source,
-                                            "See: holdfast backups --client " + client.name()));
             open(
                     client,
-                    point,
+                    lookup.require(client),
                     RestoreReport.isPreview(run, source)
                             ? Purpose.PREVIEW
                             : run.request().test() ? Purpose.TEST : Purpose.RECOVER);
@@ -316,7 +322,7 @@ final class TaskWorker {
                     .submit(RunStore.putScreen(run, index, outcome.getScreen().toByteArray()));
         }
         return new RestoreReport(context.stateStore().state(), run, task, client, job)
-                .result(() -> backups(client));
+                .result(() -> lookup.backups(client));
     }
 
     /** Lets the newest WAL become a backup. */
@@ -334,37 +340,6 @@ final class TaskWorker {
                     "The newest WAL is not listed yet",
                     "See whether the storage answers: holdfast status");
         }
-    }
-
-    private List<CatalogRecord> backups(Client client) {
-        StateQueries queries = queries();
-        return new MergedCatalogReader(context.rpcClients(), queries, queries.activeSite())
-                .history(client.id())
-                .map(CatalogRow::record)
-                .toList();
-    }
-
-    /** The passive site's machine reads from that site's store, which is sure to have only protected backups. */
-    private Optional<RecoveryPoint> choose(Client client) {
-        ClusterState state = context.stateStore().state();
-        boolean needsProtected = isOtherMachine(client);
-        Set<UUID> unprotected =
-                state.jobsOf(client.id()).stream()
-                        .filter(job -> needsProtected && job.isUnprotectedPiece())
-                        .map(job -> job.row().orElseThrow().piece())
-                        .collect(Collectors.toSet());
-        BackupQuery query = BackupQuery.at(context.nowMicros());
-        return RecoveryPoint.choose(
-                state,
-                backups(client).stream().filter(row -> !unprotected.contains(row.piece())).toList(),
-                task.subject(),
-                run.request().lastClean() || run.request().test() || task.kind() == Kind.WARM
-                        ? query.clean()
-                        : query,
-                Optional.ofNullable(run.request().atMicros())
-                        .map(micros ->
-                                Instant.ofEpochSecond(
-                                        micros / 1_000_000, micros % 1_000_000 * 1000)));
     }
 
     private void open(Client client, RecoveryPoint point, Purpose purpose) {
@@ -480,10 +455,20 @@ final class TaskWorker {
                             "Its outdated data is not backed up; if there is none, skip this. "
                                     + job.message());
         }
+        if (!job.state().isComplete()) {
+            return TaskResult.failed(
+                    "Its newest data is only on its machine at %s; skipping this leaves it there.%s %s"
+                            .formatted(
+                                    machine.word(),
+                                    task.kind() == Kind.LAST_WAL
+                                            ? " The server must run for this."
+                                            : "",
+                                    job.message()));
+        }
         // A restore would pass over such a backup, and take an earlier one.
         return job.row().filter(this::lacksDataOfRun).isPresent()
                 ? TaskResult.failed("The last backup is incomplete: " + job.message())
-                : job.state().isComplete() ? TaskResult.done("") : TaskResult.failed(job.message());
+                : TaskResult.done("");
     }
 
     private boolean lacksDataOfRun(CatalogRecord backup) {
@@ -514,7 +499,7 @@ final class TaskWorker {
         context.openBackup()
                 .accept(
                         client,
-                        isOtherMachine(client)
+                        lookup.isOtherMachine(client)
                                 ? JobMachine.onOtherMachine(job, context.nowMicros())
                                 : job);
     }

@@ -194,8 +194,10 @@ public final class WarmCopies {
                 source,
                 state,
                 holds.map(Moment::of).orElse(null),
+                // Shipped WAL is listed only each hour, but goes on to the present.
                 holds.flatMap(held ->
-                                newest.map(point -> Math.max(0, point.micros() - held) / 1_000_000))
+                                newest.map(point -> isShipping(source) ? nowMicros : point.micros())
+                                        .map(micros -> Math.max(0, micros - held) / 1_000_000))
                         .orElse(null),
                 last.map(JobRecord::id).orElse(null),
                 switch (state) {

@@ -1,6 +1,7 @@
 package io.holdfast.node.plans;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
@@ -69,9 +70,9 @@ public final class WarmFollower {
     }
 
     /** Updates all copies of a client now, and returns the jobs. */
-    public synchronized List<UUID> update(String name, boolean overwrite) {
+    public synchronized List<UUID> update(PlanApi.WarmRequest request) {
         StateQueries queries = context.stateStore().queries();
-        Client client = queries.client(name);
+        Client client = queries.client(request.client());
         WarmCopies copies = new WarmCopies(queries, client, context.nowMicros());
         if (!client.view().warm()) {
             throw ApiException.refused(
@@ -99,7 +100,11 @@ public final class WarmFollower {
                     "See: holdfast backups --client " + client.name());
         }
         SourceRestores.Purpose purpose =
-                overwrite ? SourceRestores.Purpose.WARM_OVERWRITE : SourceRestores.Purpose.WARM;
+                request.dryRun()
+                        ? SourceRestores.Purpose.PREVIEW
+                        : request.overwrite()
+                                ? SourceRestores.Purpose.WARM_OVERWRITE
+                                : SourceRestores.Purpose.WARM;
         return points.stream().map(point -> open(queries, client, point, purpose)).toList();
     }
 
