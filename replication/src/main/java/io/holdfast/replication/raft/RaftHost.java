@@ -238,6 +238,18 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
+     * Starts the first election of a lineage that all its members have just created, which otherwise waits for an election
+     * timeout. Does nothing unless this node has the highest priority, since the others would refuse it their votes.
+     */
+    public void standForElection(RaftGroupSpec spec) throws IOException {
+        int priority = requireMember(spec).priority();
+        if (term(spec.lineage()) == 0
+                && spec.members().stream().allMatch(member -> member.priority() <= priority)) {
+            ratis.standForElection(spec.lineage());
+        }
+    }
+
+    /**
      * Prepares this node to be added to a lineage that runs elsewhere; a member then calls {@link #addMember}. A listener
      * starts with the given members. A voter starts without any, so that it cannot stand for election. Does nothing if the
      * lineage is open. A lineage that was closed here continues with its old log.

@@ -188,6 +188,25 @@ final class RatisNode {
         requireSuccess(requireServer().groupManagement(request));
     }
 
+    /** Ratis takes this request as if from a leader with an empty log, and ignores it if the lineage has a leader. */
+    void standForElection(UUID lineage) throws IOException {
+        var header =
+                RaftProtos.RaftRpcRequestProto.newBuilder()
+                        .setRequestorId(self.toByteString())
+                        .setReplyId(self.toByteString())
+                        .setRaftGroupId(
+                                RaftProtos.RaftGroupIdProto.newBuilder()
+                                        .setId(RaftGroupId.valueOf(lineage).toByteString()));
+        var _ =
+                requireServer()
+                        .startLeaderElection(
+                                RaftProtos.StartLeaderElectionRequestProto.newBuilder()
+                                        .setServerRequest(header)
+                                        .setLeaderLastEntry(
+                                                RaftProtos.TermIndexProto.getDefaultInstance())
+                                        .build());
+    }
+
     /** Stops the group of a lineage, and leaves its folder where it is. */
     void removeGroup(UUID lineage) throws IOException {
         RaftGroupId id = RaftGroupId.valueOf(lineage);

@@ -436,6 +436,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                 throw one.failure().get();
             }
         }
+        raft.standForElection(spec);
     }
 
     /** Retires the archived tail of a lineage that this member is about to rejoin with its old log (P3). */
