@@ -380,6 +380,12 @@ final class RestoreTreeWriter {
         // Sync kept files, too: a killed restore may have just written them.
         context.pendingFsyncs().add(treePath, entry);
         try {
+            if (sync != null
+                    && spec.overwrite() == Overwrite.CHANGED
+                    && sync.isCurrent(folders, treePath, entry)) {
+                monitor.countUnchanged();
+                return;
+            }
             if (sync != null && !sync.prepare(folders, treePath, entry)) {
                 return;
             }

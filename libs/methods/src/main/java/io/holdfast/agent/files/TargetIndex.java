@@ -57,6 +57,10 @@ final class TargetIndex implements AutoCloseable {
         }
     }
 
+    boolean isEmpty() {
+        return index == null;
+    }
+
     /** Whether the file is listed, ignoring its ctime, which an update itself changes through hard links. */
     boolean has(byte[] path, FileScanner.Stat stat) throws IOException {
         return !values(path, stat).isEmpty();

@@ -49,6 +49,10 @@ final class TargetSync implements AutoCloseable {
     private final Set<Long> keptInodes = new HashSet<>();
 
     private final FileScanner scanner = new FileScanner(FileScanner.Rules.of(List.of()));
+
+    /** Whether {@link #check} has found only names that the backup has too, so that no walk needs to look for others. */
+    private boolean hasOnlyStoredNames;
+
     private long removed;
     private long unjudged;
     private long beyondMountPoints;
@@ -134,6 +138,7 @@ final class TargetSync implements AutoCloseable {
         monitor.phase("compare");
         boolean isRecorded = record.state().isPresent();
         boolean[] hasEqualFiles = {false};
+        hasOnlyStoredNames = true;
         walk.run(
                 new TargetWalk.Visitor() {
                     @Override
@@ -151,9 +156,15 @@ final class TargetSync implements AutoCloseable {
                     @Override
                     public void extra(int parentFd, byte[] path, FileScanner.Stat stat)
                             throws IOException {
+                        hasOnlyStoredNames = false;
                         if (removes()) {
                             requireOwn(path, stat);
                         }
+                    }
+
+                    @Override
+                    public void kept(byte[] path, String reason) {
+                        hasOnlyStoredNames = false;
                     }
                 });
         if (hasEqualFiles[0]) {
@@ -209,6 +220,19 @@ final class TargetSync implements AutoCloseable {
                     new WarmCopy.State(
                             spec.piece(), false, Map.of(UPDATING_SINCE_NOTE, Long.toString(now))));
         }
+    }
+
+    /** Whether the warm copy has this entry's file already. It spares most files of an update all further checks. */
+    boolean isCurrent(FolderHandles folders, TreePath at, ManifestEntry entry) throws IOException {
+        if (index.isEmpty() || entry.hardlink() != 0) {
+            return false;
+        }
+        byte[] path = at.bytes();
+        FileScanner.Stat stat = OverwriteCheck.statOrNull(folders, path);
+        return stat != null
+                && stat.links() == 1
+                && OverwriteCheck.looksUnchanged(entry, stat)
+                && index.matches(path, stat, entry);
     }
 
     /**
@@ -317,7 +341,7 @@ final class TargetSync implements AutoCloseable {
     /** Removes what the backup lacks, and updates or ends the warm copy. Call it once all files are restored and on disk. */
     void finish() throws IOException {
         if (!options.mode().isWarm()) {
-            if (options.mode() != Mode.ADD) {
+            if (options.mode() != Mode.ADD && !hasOnlyStoredNames) {
                 removeExtras((_, _, _) -> {});
             }
             record.forget();

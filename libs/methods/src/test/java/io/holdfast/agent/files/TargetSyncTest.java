@@ -189,6 +189,22 @@ class TargetSyncTest {
     }
 
     @Test
+    void aGuardedHandOverWalksAgainOnlyToRemoveSomething() throws Exception {
+        backUp();
+        assertExact(WARM);
+        write(source, "three");
+        backUp();
+        assertThat(assertExact(EXACT + ",guarded").getFilesTotal()).isEqualTo(1);
+        assertThat(monitor.progress().getPhase()).isEqualTo("restore");
+
+        assertExact(WARM + ",overwrite");
+        Files.delete(source.resolve("a/one"));
+        backUp();
+        assertThat(assertExact(EXACT + ",guarded").getFilesTotal()).isZero();
+        assertThat(monitor.progress().getPhase()).isEqualTo("remove");
+    }
+
+    @Test
     void anExactRestoreCorrectsAModeAlone() throws Exception {
         backUp();
         restore("");
