@@ -285,7 +285,7 @@ final class ServiceWiring {
                         LeaderTask.of("warm-stand-ins", ofSeconds(1), follower::runOnce),
                         new LeaderTask(
                                 "plans",
-                                ofMillis(100),
+                                ofMillis(10),
                                 ofSeconds(5),
                                 () -> new PlanRunner(planContext, core.backoff::recordActivity)),
                         new LeaderTask(

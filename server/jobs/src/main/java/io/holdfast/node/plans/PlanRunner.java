@@ -25,6 +25,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,9 +39,11 @@ import org.slf4j.LoggerFactory;
 public final class PlanRunner implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(PlanRunner.class);
     private static final long SAVE_INTERVAL_MICROS = 1_000_000;
+    private static final long MAX_PAUSE_MILLIS = 100;
 
     private final PlanContext context;
     private final Runnable keepAwake;
+    private final Semaphore endedTasks = new Semaphore(0);
     private final Map<UUID, Active> activeRuns = new HashMap<>();
     private final Map<String, Instant> lastScheduledTests = new HashMap<>();
 
@@ -62,8 +66,20 @@ public final class PlanRunner implements Runnable {
         this.keepAwake = keepAwake;
     }
 
+    /** Does one round, and then pauses until a task ends, so that the next task begins at once. */
     @Override
     public void run() {
+        advanceAll();
+        try {
+            if (endedTasks.tryAcquire(MAX_PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
+                endedTasks.drainPermits();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void advanceAll() {
         ClusterState state = context.stateStore().state();
         if (state.pendingSwitchover().isPresent()) {
             return; // it waits for writes to stop; the other site continues the runs
@@ -117,7 +133,8 @@ public final class PlanRunner implements Runnable {
         for (int i = 0; i < next.tasks().size(); i++) {
             if (RunRules.isActive(next.tasks().get(i))) {
                 keepAwake.run();
-                active.workers.computeIfAbsent(i, index -> TaskWorker.start(context, next, index));
+                active.workers.computeIfAbsent(
+                        i, index -> TaskWorker.start(context, next, index, endedTasks::release));
             }
         }
     }

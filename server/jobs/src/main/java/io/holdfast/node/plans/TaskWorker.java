@@ -86,9 +86,15 @@ final class TaskWorker {
                         hash.getLeastSignificantBits());
     }
 
-    static TaskWorker start(PlanContext context, PlanRun run, int index) {
+    /** @param onEnd called on the worker's thread, once its result can be read */
+    static TaskWorker start(PlanContext context, PlanRun run, int index, Runnable onEnd) {
         TaskWorker worker = new TaskWorker(context, run, index);
-        Thread.ofVirtual().name("plan-task-" + worker.id).start(worker::work);
+        Thread.ofVirtual()
+                .name("plan-task-" + worker.id)
+                .start(() -> {
+                    worker.work();
+                    onEnd.run();
+                });
         return worker;
     }
 
