@@ -90,8 +90,9 @@ public final class RunRules {
     }
 
     /**
-     * Carries a run over its own switchover. Empty after any other change of epoch, such as a failover or {@code recover}, since the
-     * machines may then have data that the run does not know of.
+     * Carries a run over its own switchover, and over a restart of its site, which continues alone in the very next epoch. Empty
+     * after any other change of epoch, such as a failover or {@code recover}, since the machines may then have data that the run
+     * does not know of.
      */
     static Optional<PlanRun> inEpoch(PlanRun run, Epoch epoch, boolean isPlanned) {
         boolean isOwn =
@@ -103,8 +104,11 @@ public final class RunRules {
                                         task.kind() == Kind.SWITCHOVER
                                                 && (task.state() == TaskState.RUNNING
                                                         || task.state() == TaskState.FAILED));
-        return Optional.of(run.inEpoch(epoch.toString()))
-                .filter(next -> isOwn || next.epoch().equals(run.epoch()));
+        Epoch before = Epoch.parse(run.epoch());
+        boolean continues =
+                epoch.equals(before)
+                        || (epoch.site() == before.site() && epoch.n() == before.n() + 1);
+        return Optional.of(run.inEpoch(epoch.toString())).filter(_ -> isOwn || continues);
     }
 
     /** @throws ApiException if the run is in no state for it */

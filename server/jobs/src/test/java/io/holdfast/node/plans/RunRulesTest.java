@@ -119,6 +119,8 @@ class RunRulesTest {
                 newRun(false, List.of(task(0, Kind.SWITCHOVER, ""), task(1, Kind.RESTORE, "a")));
         Epoch next = Epoch.parse("2.dr");
         assertThat(RunRules.inEpoch(run, Epoch.parse("1.local"), false)).contains(run);
+        assertThat(RunRules.inEpoch(run, Epoch.parse("2.local"), false)).as("a restart").isPresent();
+        assertThat(RunRules.inEpoch(run, Epoch.parse("3.local"), false)).isEmpty();
         assertThat(RunRules.inEpoch(run, next, true)).isEmpty();
         assertThat(RunRules.inEpoch(with(run, 0, TaskState.RUNNING), next, false)).isEmpty();
         PlanRun moved = RunRules.inEpoch(with(run, 0, TaskState.RUNNING), next, true).orElseThrow();
