@@ -139,6 +139,44 @@ class PlansIT {
     }
 
     @Test
+    void aLaterStepsWarmCopyIsRestoredEarlyButNotStarted() throws Exception {
+        String first = cluster.source.resolve("d1").toString();
+        String second = cluster.source.resolve("d2").toString();
+        cluster.says(0, "client", "set", "crit", "--warm", "false", "--yes");
+        cluster.says(0, "client", "set", "crit", "--source", first, "--source", second, "--yes");
+        Path plan =
+                Files.writeString(
+                        cluster.folder.resolve("two.yaml"),
+                        """
+                        plans:
+                          two:
+                            steps:
+                              - {name: first, restore: "crit:%s", check: app, timeout: 1s}
+                              - {name: second, restore: "crit:%s", start: app}
+                        """
+                                .formatted(first, second));
+        cluster.says(0, "apply", "-f", plan.toString(), "--yes");
+        cluster.sh("rm -r dr/*; touch check.fails");
+        cluster.backup();
+        cluster.says(0, "client", "set", "crit", "--warm", "--yes");
+        cluster.awaitStatus(
+                status -> status.warm().stream().allMatch(copy -> copy.state() == State.CURRENT));
+        cluster.says(0, "client", "set", "crit", "--warm", "false", "--yes");
+        cluster.sh("echo new >local/d2/late");
+        cluster.backup();
+        cluster.awaitAllProtected();
+        cluster.loseLocalSiteAndFailOver();
+
+        assertThat(cluster.says(1, "plan", "run", "two", "--yes"))
+                .contains("FAILED  check", "WAITING start");
+
+        cluster.sh("diff -r local/d2 dr/d2; rm check.fails");
+        assertThat(cluster.folder.resolve("hooks.log")).content().doesNotContain("start");
+        cluster.says(0, "plan", "retry", "two");
+        assertThat(cluster.folder.resolve("hooks.log")).content().endsWith("start dr\n");
+    }
+
+    @Test
     void aMoveToDrStopsAtForeignDataBeforeItStopsTheApplication() throws Exception {
         cluster.sh("echo theirs >dr/note; echo 2 >>local/orders");
         assertThat(cluster.says(1, "plan", "run", "shop", "--to", "dr", "--yes")).contains("/note");

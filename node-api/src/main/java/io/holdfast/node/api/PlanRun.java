@@ -48,7 +48,7 @@ public record PlanRun(
     }
 
     /**
-     * A part of a run, which begins when the one before has ended: a step of the plan, or a phase of a move.
+     * A part of a run, which begins when the one before has ended, except for its early tasks: a step of the plan, or a phase of a move.
      *
      * @param rtoSeconds the shortest RTO of its clients, counted from the run's start
      */
@@ -106,6 +106,7 @@ public record PlanRun(
      * @param client absent for the switchover
      * @param machine the site of the client's machine that it acts on
      * @param subject a source, a hook or a check; may be empty
+     * @param early whether it begins with the run, instead of with its stage
      * @param attempt counts the retries
      */
     public record Task(
@@ -116,6 +117,7 @@ public record PlanRun(
             String machine,
             String subject,
             long timeoutSeconds,
+            boolean early,
             int attempt,
             Progress progress) {
         public Task with(Progress next) {
@@ -127,6 +129,7 @@ public record PlanRun(
                     machine,
                     subject,
                     timeoutSeconds,
+                    early,
                     attempt,
                     next);
         }
@@ -140,6 +143,7 @@ public record PlanRun(
                     machine,
                     subject,
                     timeoutSeconds,
+                    early,
                     attempt + 1,
                     Progress.NONE);
         }

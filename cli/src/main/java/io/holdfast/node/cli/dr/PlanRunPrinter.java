@@ -58,7 +58,11 @@ final class PlanRunPrinter {
         if (active.isEmpty()) {
             return "Starting";
         }
-        Task task = active.getLast();
+        Task task =
+                active.reversed().stream()
+                        .filter(one -> !one.early())
+                        .findFirst()
+                        .orElse(active.getLast());
         return "%s (%d of %d): %s%s %s"
                 .formatted(
                         run.stages().get(task.stage()).name(),

@@ -160,7 +160,7 @@ public final class PlanRunner implements Runnable {
 
     private static int lastBegunStage(PlanRun run) {
         return run.tasks().stream()
-                .filter(task -> task.state() != TaskState.WAITING)
+                .filter(task -> task.state() != TaskState.WAITING && !task.early())
                 .mapToInt(Task::stage)
                 .max()
                 .orElse(-1);

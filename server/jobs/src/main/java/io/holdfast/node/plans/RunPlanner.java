@@ -35,13 +35,15 @@ public final class RunPlanner {
     private final StateQueries queries;
     private final PlanResource plan;
     private final PlanApi.PlanStart request;
+    private final Moment now;
     private final Site site;
     private final Map<PlanStep, List<Plans.Target>> targets = new LinkedHashMap<>();
     private final List<PlanRun.Stage> stages = new ArrayList<>();
     private final List<Task> tasks = new ArrayList<>();
 
-    private RunPlanner(StateQueries queries, PlanApi.PlanStart request) {
+    private RunPlanner(StateQueries queries, PlanApi.PlanStart request, Moment now) {
         this.queries = queries;
+        this.now = now;
         this.plan = Plans.require(queries, request.plan());
         this.request = request;
         this.site =
@@ -62,7 +64,7 @@ public final class RunPlanner {
                     "A move goes to local or dr, with the newest data",
                     "Do not combine --to with a test, --at or --last-clean");
         }
-        return new RunPlanner(queries, request).build(by, now);
+        return new RunPlanner(queries, request, now).build(by);
     }
 
     /** Whether the operator asks for earlier data, which replaces that of a machine in service too. */
@@ -77,7 +79,7 @@ public final class RunPlanner {
                 .isEmpty();
     }
 
-    private PlanRun build(String by, Moment now) {
+    private PlanRun build(String by) {
         if (request.to() != null) {
             addMove();
         } else if (choosesBackup(request) && !request.test()) {
@@ -224,6 +226,7 @@ public final class RunPlanner {
                             site.word(),
                             "to " + site.word(),
                             0,
+                            false,
                             0,
                             PlanRun.Progress.NONE));
             endStage("switchover", null);
@@ -259,8 +262,7 @@ public final class RunPlanner {
         for (Plans.Target target : members) {
             Client client = target.client();
             Site machine = machineOf(client);
-            target.sources()
-                    .forEach(source -> add(Kind.RESTORE, client, machine, source, Duration.ZERO));
+            target.sources().forEach(source -> addRestore(client, machine, source));
             Stream.concat(
                             target.sources().stream()
                                     .filter(source ->
@@ -283,7 +285,34 @@ public final class RunPlanner {
                         .orElse(null));
     }
 
+    /** A warm copy needs nothing of the earlier steps. A guest's restore also starts it, so only its disks are updated early. */
+    private void addRestore(Client client, Site machine, String source) {
+        boolean isEarly =
+                !stages.isEmpty()
+                        && machine == Site.DR
+                        && request.to() == null
+                        && !request.test()
+                        && !request.dryRun()
+                        && !choosesBackup(request)
+                        && new WarmCopies(queries, client, now.micros()).holdsBackup(source);
+        boolean isGuest = SourceRestores.isGuest(source);
+        if (isEarly && isGuest) {
+            add(Kind.WARM, client, machine, source, Duration.ZERO, true);
+        }
+        add(Kind.RESTORE, client, machine, source, Duration.ZERO, isEarly && !isGuest);
+    }
+
     private void add(Kind kind, Client client, Site machine, String subject, Duration timeout) {
+        add(kind, client, machine, subject, timeout, false);
+    }
+
+    private void add(
+            Kind kind,
+            Client client,
+            Site machine,
+            String subject,
+            Duration timeout,
+            boolean isEarly) {
         tasks.add(
                 new Task(
                         stages.size(),
@@ -293,6 +322,7 @@ public final class RunPlanner {
                         machine.word(),
                         subject,
                         timeout.toSeconds(),
+                        isEarly,
                         0,
                         PlanRun.Progress.NONE));
     }

@@ -50,9 +50,11 @@ public final class RunRules {
         return IntStream.range(0, tasks.size())
                 .filter(i -> {
                     Task task = tasks.get(i);
-                    return task.stage() == stage
-                            && task.state() == TaskState.WAITING
-                            && task.kind() == firstOpenKind.get(task.clientName());
+                    return task.state() == TaskState.WAITING
+                            && (task.early()
+                                    || (task.stage() == stage
+                                            && task.kind()
+                                                    == firstOpenKind.get(task.clientName())));
                 })
                 .boxed()
                 .toList();

@@ -285,7 +285,10 @@ final class TaskWorker {
                     point.get(),
                     machine == Site.LOCAL ? Purpose.WARM_OVERWRITE : Purpose.WARM);
         }
-        return TaskResult.of(awaitJob(), "");
+        JobRecord job = awaitJob();
+        return task.early() && !job.state().isComplete()
+                ? TaskResult.done("Left to the restore: " + job.message())
+                : TaskResult.of(job, "");
     }
 
     private TaskResult restore(Client client) throws InterruptedException {

@@ -128,6 +128,12 @@ public final class WarmCopies {
                 .toList();
     }
 
+    /** Whether the last update was complete, even if the client is no longer followed. */
+    boolean holdsBackup(String source) {
+        return !isInService(source)
+                && updates(source).stream().limit(1).anyMatch(job -> job.state().isComplete());
+    }
+
     boolean isUpdating() {
         return jobs.stream()
                 .anyMatch(job ->

@@ -31,7 +31,11 @@ class RunRulesTest {
     }
 
     private static Task task(int stage, Kind kind, String client) {
-        return new Task(stage, kind, null, client, "dr", "", 0, 0, PlanRun.Progress.NONE);
+        return task(stage, kind, client, false);
+    }
+
+    private static Task task(int stage, Kind kind, String client, boolean early) {
+        return new Task(stage, kind, null, client, "dr", "", 0, early, 0, PlanRun.Progress.NONE);
     }
 
     private static PlanRun with(PlanRun run, int index, TaskState state) {
@@ -48,7 +52,12 @@ class RunRulesTest {
             for (int stage = 0; stage < 3; stage++) {
                 for (String client : List.of("a", "b")) {
                     for (Kind kind : List.of(Kind.RESTORE, Kind.START, Kind.CHECK)) {
-                        tasks.add(task(stage, kind, client));
+                        tasks.add(
+                                task(
+                                        stage,
+                                        kind,
+                                        client,
+                                        kind == Kind.RESTORE && random.nextBoolean()));
                     }
                 }
             }
@@ -80,7 +89,9 @@ class RunRulesTest {
                 boolean isOwn =
                         earlier.stage() == task.stage()
                                 && earlier.clientName().equals(task.clientName());
-                if (run.changesClients() && (isOwn || earlier.stage() < task.stage())) {
+                if (run.changesClients()
+                        && !task.early()
+                        && (isOwn || earlier.stage() < task.stage())) {
                     assertThat(earlier.state().letsPass()).as(seed).isTrue();
                     assertThat(
                                     isOwn
@@ -97,6 +108,21 @@ class RunRulesTest {
             run = with(run, index, random.nextInt(12) == 0 ? TaskState.FAILED : TaskState.DONE);
         }
         return RunRules.settle(run, NOW);
+    }
+
+    @Test
+    void anEarlyRestoreBeginsWithTheRunButItsStartWaitsForTheStepBefore() {
+        PlanRun run =
+                newRun(
+                        false,
+                        List.of(
+                                task(0, Kind.CHECK, "db"),
+                                task(1, Kind.RESTORE, "web", true),
+                                task(1, Kind.START, "web")));
+        assertThat(RunRules.ready(run)).containsExactly(0, 1);
+        run = with(with(run, 0, TaskState.RUNNING), 1, TaskState.DONE);
+        assertThat(RunRules.ready(run)).isEmpty();
+        assertThat(RunRules.ready(with(run, 0, TaskState.DONE))).containsExactly(2);
     }
 
     @Test
@@ -119,7 +145,9 @@ class RunRulesTest {
                 newRun(false, List.of(task(0, Kind.SWITCHOVER, ""), task(1, Kind.RESTORE, "a")));
         Epoch next = Epoch.parse("2.dr");
         assertThat(RunRules.inEpoch(run, Epoch.parse("1.local"), false)).contains(run);
-        assertThat(RunRules.inEpoch(run, Epoch.parse("2.local"), false)).as("a restart").isPresent();
+        assertThat(RunRules.inEpoch(run, Epoch.parse("2.local"), false))
+                .as("a restart")
+                .isPresent();
         assertThat(RunRules.inEpoch(run, Epoch.parse("3.local"), false)).isEmpty();
         assertThat(RunRules.inEpoch(run, next, true)).isEmpty();
         assertThat(RunRules.inEpoch(with(run, 0, TaskState.RUNNING), next, false)).isEmpty();
