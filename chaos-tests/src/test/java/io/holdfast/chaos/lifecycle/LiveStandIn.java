@@ -62,6 +62,18 @@ record LiveStandIn(LiveClient live, LiveCluster cluster) {
         cluster.processes.start("agent-" + live.agent(Site.DR), command, cluster.folder);
     }
 
+    /** A run does not replace a machine that still answers, as a database's former one does. */
+    private JsonNode runWithOtherMachineOff(String plan) throws Exception {
+        Site other = live.client.machine().other();
+        boolean wasOn = cluster.processes.aliveNames().contains("agent-" + live.agent(other));
+        live.stopAgent(other);
+        JsonNode run = cluster.commands.must("plan", "run", plan, "--yes", "--json").json();
+        if (wasOn) {
+            live.startAgent(other);
+        }
+        return run;
+    }
+
     /** @param backup the one that the run starts at its end */
     void recoverByPlan(Backup backup) throws Exception {
         Commands commands = cluster.commands;
@@ -87,7 +99,7 @@ record LiveStandIn(LiveClient live, LiveCluster cluster) {
                 "--steps",
                 "{\"name\": \"all\", \"restore\": [\"%s\"]%s}".formatted(live.name(), start));
         live.awaitNextSecond();
-        JsonNode tasks = commands.must("plan", "run", plan, "--yes", "--json").json().path("tasks");
+        JsonNode tasks = runWithOtherMachineOff(plan).path("tasks");
         commands.must("plan", "remove", plan, "--yes");
         String id = tasks.get(tasks.size() - 1).at("/progress/job").asText();
         live.record(
