@@ -3,6 +3,7 @@ package io.holdfast.agent.files;
 import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
+import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.common.DurableFile;
@@ -27,6 +28,9 @@ final class TargetIndex implements AutoCloseable {
 
     private static final HashFunction HASH = Hashing.sipHash24();
 
+    /** About 260,000 files. */
+    private static final int MAX_MEMORY_BYTES = 8 << 20;
+
     private final @Nullable RandomAccessFile file;
     private final @Nullable FileCacheIndex index;
 
@@ -42,19 +46,25 @@ final class TargetIndex implements AutoCloseable {
         }
         RandomAccessFile file = new RandomAccessFile(path.toFile(), "r");
         try {
-            return new TargetIndex(
-                    file,
-                    new FileCacheIndex(
-                            (position, bytes, length) -> {
-                                file.seek(position);
-                                file.readFully(bytes, 0, length);
-                            },
-                            0,
-                            file.length()));
+            return new TargetIndex(file, new FileCacheIndex(records(file), 0, file.length()));
         } catch (IOException e) {
             file.close();
             return EMPTY;
         }
+    }
+
+    /** Reading a page for each lookup is a quarter of an update's work, so a small index is held in memory. */
+    private static ChunkList.Records records(RandomAccessFile file) throws IOException {
+        if (file.length() < Long.BYTES || file.length() > MAX_MEMORY_BYTES) {
+            return (position, bytes, length) -> {
+                file.seek(position);
+                file.readFully(bytes, 0, length);
+            };
+        }
+        byte[] whole = new byte[(int) file.length()];
+        file.readFully(whole);
+        return (position, bytes, length) ->
+                System.arraycopy(whole, (int) position, bytes, 0, length);
     }
 
     boolean isEmpty() {
