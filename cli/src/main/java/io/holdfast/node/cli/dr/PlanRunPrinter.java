@@ -9,7 +9,6 @@ import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
-import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.standard.TimeSpan;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,18 +22,20 @@ final class PlanRunPrinter {
     /** How long no leader may answer, as during the run's own switchover. */
     private static final Duration MAX_OUTAGE = Duration.ofMinutes(2);
 
+    /** Each answer has the whole run, and takes the leader's time from the restores. */
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(400);
+
     private PlanRunPrinter() {}
 
     /** Waits until the run ends or stops. */
     static PlanRun follow(ClusterClient cluster, PlanRun started, CommandOutput output)
             throws InterruptedException {
         PlanRun run = started;
-        long began = System.nanoTime();
-        long answered = began;
+        long answered = System.nanoTime();
         try (CommandOutput.Progress progress = output.progress()) {
             while (run.state() == PlanRun.State.RUNNING) {
                 progress.show(currentWork(run));
-                JobCommandSupport.sleepBeforePoll(began);
+                Thread.sleep(POLL_INTERVAL);
                 try {
                     run = cluster.poll(api -> api.planRun(started.id()));
                     answered = System.nanoTime();
