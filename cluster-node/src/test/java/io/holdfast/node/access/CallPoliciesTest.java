@@ -6,12 +6,12 @@ import com.google.common.reflect.ClassPath;
 import io.holdfast.node.access.CallPolicy.Audit;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Route;
-import io.micronaut.http.annotation.Controller;
-import io.micronaut.http.annotation.Get;
-import java.io.IOException;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -24,21 +24,20 @@ class CallPoliciesTest {
     }
 
     @Test
-    void aNodeMayAskTheLeaderForEveryReadThatItForwards() throws IOException {
+    void aNodeMayAskTheLeaderForEveryReadThatItForwards() throws Exception {
         Set<String> allowed = new HashSet<>();
         for (ClassPath.ClassInfo info :
                 ClassPath.from(getClass().getClassLoader())
                         .getTopLevelClasses("io.holdfast.node.rest")) {
-            Controller controller =
-                    info.getName().endsWith("Controller")
-                            ? info.load().getAnnotation(Controller.class)
-                            : null;
-            for (Method method :
-                    controller == null ? new Method[0] : info.load().getDeclaredMethods()) {
-                Get get = method.getAnnotation(Get.class);
-                if (get != null
+            if (!info.getName().endsWith("Controller")) {
+                continue;
+            }
+            for (Method method : info.load().getDeclaredMethods()) {
+                Optional<String> path = pathOf(method, "Get");
+                if (path.isPresent()
                         && Arrays.toString(method.getAnnotations()).contains("AllowNodes")) {
-                    allowed.add(shapeOf(controller.value() + get.value()));
+                    allowed.add(
+                            shapeOf(pathOf(info.load(), "Controller").orElseThrow() + path.get()));
                 }
             }
         }
@@ -51,6 +50,18 @@ class CallPoliciesTest {
                                 .map(route -> shapeOf(route.replace("GET ", "/api/v1"))))
                 .isNotEmpty()
                 .isSubsetOf(allowed);
+    }
+
+    /** By name, since this module does not depend on Micronaut's annotations. */
+    private static Optional<String> pathOf(AnnotatedElement element, String annotationName)
+            throws ReflectiveOperationException {
+        for (Annotation annotation : element.getAnnotations()) {
+            if (annotation.annotationType().getSimpleName().equals(annotationName)) {
+                return Optional.of(
+                        (String) annotation.annotationType().getMethod("value").invoke(annotation));
+            }
+        }
+        return Optional.empty();
     }
 
     private static String shapeOf(String path) {
