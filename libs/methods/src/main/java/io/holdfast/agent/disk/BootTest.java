@@ -3,6 +3,7 @@ package io.holdfast.agent.disk;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.files.TreeRemoval;
+import io.holdfast.agent.nbd.NbdServer;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.RunningProgram;

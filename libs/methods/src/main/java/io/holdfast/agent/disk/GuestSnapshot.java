@@ -1,6 +1,7 @@
 package io.holdfast.agent.disk;
 
 import com.google.common.xml.XmlEscapers;
+import io.holdfast.agent.nbd.NbdClient;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import java.io.IOException;

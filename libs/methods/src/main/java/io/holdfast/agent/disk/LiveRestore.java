@@ -1,5 +1,6 @@
 package io.holdfast.agent.disk;
 
+import io.holdfast.agent.nbd.NbdServer;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.StoredDump;

@@ -1,6 +1,7 @@
 package io.holdfast.agent.disk;
 
 import io.holdfast.agent.files.BlockFile;
+import io.holdfast.agent.nbd.NbdServer;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StoredImage;

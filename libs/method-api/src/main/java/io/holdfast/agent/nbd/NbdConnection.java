@@ -1,4 +1,4 @@
-package io.holdfast.agent.disk;
+package io.holdfast.agent.nbd;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

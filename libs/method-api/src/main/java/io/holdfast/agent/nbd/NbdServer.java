@@ -1,4 +1,4 @@
-package io.holdfast.agent.disk;
+package io.holdfast.agent.nbd;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.agent.piece.JobMonitor;
@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Serves the disks of a backup, read-only, to QEMU at a Unix socket. */
-final class NbdServer implements AutoCloseable {
+public final class NbdServer implements AutoCloseable {
     private static final int MAX_CACHED_BLOCKS = 48;
     private static final int READ_AHEAD_BLOCKS = 8;
 
@@ -42,7 +42,8 @@ final class NbdServer implements AutoCloseable {
      * @param user the only one beside root who may connect; empty for the agent's
      * @param progress counts the fetched bytes
      */
-    NbdServer(Path socket, OptionalInt user, Map<String, StoredImage> exports, JobMonitor progress)
+    public NbdServer(
+            Path socket, OptionalInt user, Map<String, StoredImage> exports, JobMonitor progress)
             throws IOException {
         this.socket = socket;
         this.exports = Map.copyOf(exports);
@@ -106,7 +107,7 @@ final class NbdServer implements AutoCloseable {
     }
 
     /** Throws the first failure to read the backup. QEMU has got an I/O error for it. */
-    void checkHealthy() throws IOException {
+    public void checkHealthy() throws IOException {
         IOException failed = failure;
         if (failed != null) {
             throw failed;

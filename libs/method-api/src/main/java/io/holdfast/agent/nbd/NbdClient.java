@@ -1,4 +1,4 @@
-package io.holdfast.agent.disk;
+package io.holdfast.agent.nbd;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.BlockSink;
@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.function.IntPredicate;
 
 /** One export of QEMU's Network Block Device server, at a Unix socket. One request at a time; not thread-safe. */
-final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
+public final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
     private static final long OPTION_MAGIC = 0x49484156454f5054L;
     private static final int FIXED_NEWSTYLE_WITHOUT_PADDING = 3;
     private static final int OPTION_GO = 7;
@@ -71,8 +71,8 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
      * @param name the disk's name in error messages
      * @param bitmap the exported dirty bitmap; without it, or if the server lacks it, every block may have changed
      */
-    static NbdClient connect(Path socket, String export, String name, Optional<String> bitmap)
-            throws IOException {
+    public static NbdClient connect(
+            Path socket, String export, String name, Optional<String> bitmap) throws IOException {
         Optional<String> dirty = bitmap.map("qemu:dirty-bitmap:"::concat);
         NbdClient client =
                 new NbdClient(
@@ -258,7 +258,7 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
     }
 
     /** Makes what was written durable. */
-    void flush() throws IOException {
+    public void flush() throws IOException {
         sendRequest(CMD_FLUSH, 0, 0);
         readReply();
     }
