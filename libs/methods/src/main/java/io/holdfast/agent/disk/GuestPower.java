@@ -29,7 +29,7 @@ public final class GuestPower {
      */
     static void awaitBoot(LibvirtHost host, String uuid, JobMonitor monitor) throws IOException {
         Long started = STARTS.remove(uuid);
-        if (started == null) {
+        if (started == null || System.nanoTime() - started >= host.bootTimeout().toNanos()) {
             return;
         }
         monitor.say("libvirt", "the guest was started recently, so the backup waits for its boot");
