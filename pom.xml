@@ -22,6 +22,7 @@
     <module>server/site-grid</module>
     <module>libs/method-api</module>
     <module>libs/methods</module>
+    <module>libs/database-methods</module>
     <module>libs/agent-formats</module>
     <module>media-agent</module>
     <module>replication</module>
@@ -168,6 +169,7 @@
       <dependency><groupId>io.holdfast</groupId><artifactId>site-grid</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>method-api</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>database-methods</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>agent-formats</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId><version>${project.version}</version></dependency>

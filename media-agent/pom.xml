@@ -15,6 +15,7 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>method-api</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>database-methods</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>storage-client</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId></dependency>

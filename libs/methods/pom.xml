@@ -8,7 +8,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>methods</artifactId>
-  <description>The built-in backup methods: files, snapshots and databases</description>
+  <description>The built-in backup methods: files, snapshots, disks and guests</description>
 
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>

@@ -178,6 +178,7 @@ class LayeringTest {
                         "storage-client",
                         "method-api",
                         "methods",
+                        "database-methods",
                         "agent-formats");
         noClasses()
                 .that()

@@ -14,7 +14,7 @@ import java.util.Set;
 
 /** The parsers of what a MariaDB server writes, and so each of its users. */
 final class MariaDbTargets {
-    private static final Path LOGS = Path.of("../libs/methods/src/test/resources/binlogs");
+    private static final Path LOGS = Path.of("../libs/database-methods/src/test/resources/binlogs");
 
     private static final String ROWS =
             """
