@@ -78,6 +78,7 @@ final class HookedBackupRunner {
             Outcome.Builder outcome;
             boolean removed;
             try {
+                snapshot.prepare(monitor);
                 boolean afterFailed = frozen.perform(monitor).getAfterFailed();
                 jobStateStore.begin(id, new byte[0]); // the hook has run, so no cleanup is pending
                 outcome = reading.perform(monitor);

@@ -205,7 +205,7 @@ public enum EditableResourceType {
             optional(
                     "snapshot",
                     BOOLEAN_LABEL,
-                    "Back up from a snapshot; its sources must be on btrfs, or each backup"
+                    "Back up from a snapshot; its folders must be on LVM or btrfs, or each backup"
                             + " fails. The two programs below then run around the snapshot alone."),
             optional(
                     "runBefore",

@@ -82,6 +82,9 @@ public interface Method {
 
     /** A backup that reads a snapshot. The client's hooks run around {@link #take}, and not around the reading. */
     interface FromSnapshot extends Transfer {
+        /** Does slow work that must precede the snapshot, before the client's hooks pause its applications. */
+        default void prepare(JobMonitor monitor) throws IOException {}
+
         /** Takes the snapshot, before {@link #run}. An exception fails the job. */
         void take(JobMonitor monitor) throws IOException;
 

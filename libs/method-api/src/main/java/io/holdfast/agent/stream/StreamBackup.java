@@ -71,7 +71,7 @@ public final class StreamBackup {
     static Method.Transfer ofOne(Method.Backup backup, StreamMethod.Dumper dumper) {
         String source = backup.piece().record().dataPiece();
         StreamBackup one = new StreamBackup(backup, Map.of(source, dumper));
-        return (storage, monitor) -> {
+        Method.Transfer transfer = (storage, monitor) -> {
             PieceWriter.Source reading =
                     writer -> {
                         one.passes++;
@@ -80,6 +80,7 @@ public final class StreamBackup {
             return commit(backup.piece(), backup, reading, storage, monitor)
                     .addSourceFiles(one.sizesBySource.getOrDefault(source, 0L));
         };
+        return JobSnapshots.around(transfer, Optional.empty(), List.of(dumper));
     }
 
     /** Creates the transfer that backs up several sources, including dumps. A source that lacks its method fails alone. */
@@ -88,7 +89,7 @@ public final class StreamBackup {
         for (NamedSource named : backup.order().getNamedList()) {
             dumpersBySource.put(
                     Source.parse(named.getSource()).toString(),
-                    dumperFor(Identifier.parse(named.getInput()), methods));
+                    dumperFor(Identifier.parse(named.getInput()), methods, backup.order().getSnapshot()));
         }
         List<String> sources = Source.several(backup.input());
         if (!sources.stream()
@@ -106,10 +107,10 @@ public final class StreamBackup {
                 : several.dumpsAndFilesTransfer(methods);
     }
 
-    private static StreamMethod.Dumper dumperFor(Identifier input, MethodRegistry methods) {
+    private static StreamMethod.Dumper dumperFor(Identifier input, MethodRegistry methods, boolean fromSnapshot) {
         try {
             return methods.forSource(input) instanceof StreamMethod method
-                    ? method.dump(input)
+                    ? (fromSnapshot ? method.dumpSnapshot(input) : method.dump(input))
                     : failingDumper(
                             "Its method makes a backup of its own. Let it be the only source of its client");
         } catch (StatusRuntimeException refusal) {
@@ -146,8 +147,8 @@ public final class StreamBackup {
                     ManifestEntry folder = ManifestEntry.directory(new byte[0], attributes, node);
                     return new PieceWriter.Contents(folder, 0, 0);
                 };
-        return (storage, monitor) ->
-                addSourceResults(commit(specWithDumps(), backup, top, storage, monitor));
+        return JobSnapshots.around((storage, monitor) ->
+                addSourceResults(commit(specWithDumps(), backup, top, storage, monitor)), Optional.empty(), dumpersBySource.values());
     }
 
     private Method.Transfer dumpsAndFilesTransfer(MethodRegistry methods) {
@@ -167,25 +168,10 @@ public final class StreamBackup {
                                         backup.incremental(),
                                         backup.epoch(),
                                         backup.order()));
-        if (!(files instanceof Method.FromSnapshot snapshot)) {
-            return (storage, monitor) -> addSourceResults(files.run(storage, monitor));
-        }
-        return new Method.FromSnapshot() {
-            @Override
-            public void take(JobMonitor monitor) throws IOException {
-                snapshot.take(monitor);
-            }
-
-            @Override
-            public Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException {
-                return addSourceResults(snapshot.run(storage, monitor));
-            }
-
-            @Override
-            public void remove() throws IOException {
-                snapshot.remove();
-            }
-        };
+        return JobSnapshots.around(
+                (storage, monitor) -> addSourceResults(files.run(storage, monitor)),
+                files instanceof Method.FromSnapshot snapshot ? Optional.of(snapshot) : Optional.empty(),
+                dumpersBySource.values());
     }
 
     /** Writes and commits the piece, with one retry if the storage has lost chunks reused from an earlier dump. */

@@ -1,5 +1,6 @@
 package io.holdfast.agent.stream;
 
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.standard.Identifier;
@@ -17,6 +18,11 @@ public interface StreamMethod extends Method {
     /** Validates a backup's input, and returns the dumper for that source. */
     Dumper dump(Identifier input);
 
+    /** Like {@link #dump}, for a client that is backed up from snapshots. May return a {@link SnapshotDumper}. */
+    default Dumper dumpSnapshot(Identifier input) {
+        return dump(input);
+    }
+
     /** Validates a restore's output, and returns the loader for that target. */
     Loader load(Identifier output);
 
@@ -24,6 +30,16 @@ public interface StreamMethod extends Method {
     interface Dumper {
         /** Adds all streams. After an exception, none of them is kept. */
         void dumpTo(DumpWriter dump) throws IOException;
+
+        /** Called before the job's snapshots are taken, if it has any. A failure is for {@link #dumpTo} to report. */
+        default void prepare(JobMonitor monitor) {}
+    }
+
+    /** Dumps a snapshot that is taken together with those of the job's other sources; see {@link FromSnapshot}. */
+    interface SnapshotDumper extends Dumper {
+        void take(JobMonitor monitor) throws IOException;
+
+        void remove() throws IOException;
     }
 
     /** Loads a dump into one target. */
@@ -56,7 +72,7 @@ public interface StreamMethod extends Method {
 
     @Override
     default Transfer source(Backup backup) {
-        return transfer(backup, dump(backup.input()));
+        return transfer(backup, backup.order().getSnapshot() ? dumpSnapshot(backup.input()) : dump(backup.input()));
     }
 
     @Override

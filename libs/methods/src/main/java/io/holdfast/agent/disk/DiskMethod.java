@@ -1,5 +1,6 @@
 package io.holdfast.agent.disk;
 
+import io.holdfast.agent.files.LvmSnapshots;
 import io.holdfast.agent.files.BlockFile;
 import io.holdfast.agent.files.ImageLock;
 import io.holdfast.agent.method.Parameters;
@@ -79,21 +80,32 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
             DiskUsers users = new DiskUsers(image.path().toRealPath(), home, dump.monitor());
             boolean wasInUse = users.mayHaveWriter();
             FileTime before = Files.getLastModifiedTime(image.path());
-            if (image.format().equals(QemuImage.QCOW2)) {
-                image.read(
-                        dump.monitor(), disk -> dump.addImage(STREAM_NAME, disk, Optional.empty()));
-            } else {
-                addRaw(image.path(), dump);
-            }
+            add(image, dump);
             boolean inUse = wasInUse || users.mayHaveWriter();
             if (inUse || !before.equals(Files.getLastModifiedTime(image.path()))) {
                 dump.monitor()
                         .lacks(
                                 image.path()
                                         + (inUse ? " was mounted or in use" : " was written")
-                                        + " while it was read, so its backup may be inconsistent. Back up a snapshot of it, or its guest as libvirt://NAME");
+                                        + " while it was read, so its backup may be inconsistent. Back up a snapshot of it (on LVM: --snapshot), or its guest as libvirt://NAME");
             }
         };
+    }
+
+    @Override
+    public Dumper dumpSnapshot(Identifier input) {
+        QemuImage image = image(input);
+        return LvmSnapshots.isLogicalVolume(image.path())
+                ? new VolumeSnapshotDumper(image, home.resolve("snapshots"))
+                : dump(input);
+    }
+
+    static void add(QemuImage image, DumpWriter dump) throws IOException {
+        if (image.format().equals(QemuImage.QCOW2)) {
+            image.read(dump.monitor(), disk -> dump.addImage(STREAM_NAME, disk, Optional.empty()));
+        } else {
+            addRaw(image.path(), dump);
+        }
     }
 
     private static void addRaw(Path path, DumpWriter dump) throws IOException {
@@ -116,7 +128,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
     }
 
     /** Devices are usually named through links, but a user's link could lead the agent to any file. */
-    private static void requireTrustedSymlinks(Path path) throws IOException {
+    static void requireTrustedSymlinks(Path path) throws IOException {
         for (Path at = path; at != null; at = at.getParent()) {
             if (Files.isSymbolicLink(at)
                     && !List.of("root", System.getProperty("user.name"))

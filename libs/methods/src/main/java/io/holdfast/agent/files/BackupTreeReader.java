@@ -209,6 +209,7 @@ final class BackupTreeReader implements PieceWriter.Source {
 
     @Override
     public void beforeCommit() throws IOException {
+        view.requireIntact();
         cacheWriter.writeSentFolders(_ -> false);
         hook.beforeCommit();
         scanner.logSummary(monitor);
@@ -542,7 +543,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                 return;
             }
             String barrier =
-                    stat.device() == folder.stat.device() || sources.leadsToInclude(relative)
+                    stat.device() == folder.stat.device() || sources.leadsToInclude(relative) || view.isSnapshot(stat) && !spec.rules().oneFileSystem()
                             ? ""
                             : scanner.mountSkipReason(open(below));
             folder.pendingCount.incrementAndGet();

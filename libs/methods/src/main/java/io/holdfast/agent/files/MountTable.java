@@ -5,58 +5,113 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A snapshot of the kernel's mount table. Immutable. */
-final class MountTable {
+public final class MountTable {
     private static final Pattern ESCAPE = Pattern.compile("\\\\([0-3][0-7]{2})");
+    private static final List<String> READ_ONLY_IMAGES =
+            List.of("squashfs", "iso9660", "udf", "erofs");
 
-    private final Map<Path, String> typesByMountPoint = new HashMap<>();
+    /** In the order of mounting. */
+    private final Map<Path, Mount> mountsByPoint = new LinkedHashMap<>();
+
+    /**
+     * A mounted file system.
+     *
+     * @param device {@code MAJOR:MINOR}
+     * @param root the folder of the file system that is mounted; other than {@code /} for a bind mount or a subvolume
+     * @param source such as {@code /dev/sda1} or {@code server:/export}
+     */
+    record Mount(String device, Path root, Path point, String type, String source) {
+        /** Returns where a path at or below the mount point lies within the file system. */
+        Path inFileSystem(Path path) {
+            return root.resolve(point.relativize(path));
+        }
+    }
 
     private MountTable() {}
 
-    /** The table as it is now; see {@code proc_pid_mountinfo(5)}. */
-    static MountTable read() throws IOException {
+    /** The table as it is now. */
+    public static MountTable read() throws IOException {
+        return parse(
+                Files.readString(Path.of("/proc/self/mountinfo"), StandardCharsets.ISO_8859_1));
+    }
+
+    /** See {@code proc_pid_mountinfo(5)}. */
+    static MountTable parse(String text) {
         MountTable table = new MountTable();
-        String text =
-                Files.readString(Path.of("/proc/self/mountinfo"), StandardCharsets.ISO_8859_1);
-        for (String line : text.split("\n")) {
-            List<String> words = Arrays.asList(line.split(" "));
-            String point =
-                    ESCAPE.matcher(words.get(4))
-                            .replaceAll(escape ->
-                                    Matcher.quoteReplacement(
-                                            Character.toString(
-                                                    Integer.parseInt(escape.group(1), 8))));
-            table.typesByMountPoint.put(
-                    PathBytes.path(point.getBytes(StandardCharsets.ISO_8859_1)),
-                    words.get(words.indexOf("-") + 1));
+        for (String line : List.of(text.split("\n", 0))) {
+            List<String> words = Arrays.asList(line.split(" ", -1));
+            int dash = words.indexOf("-");
+            Mount mount =
+                    new Mount(
+                            words.get(2),
+                            unescape(words.get(3)),
+                            unescape(words.get(4)),
+                            words.get(dash + 1),
+                            words.get(dash + 2));
+            table.mountsByPoint.put(mount.point(), mount);
         }
         return table;
     }
 
+    private static Path unescape(String word) {
+        String path =
+                ESCAPE.matcher(word)
+                        .replaceAll(escape ->
+                                Matcher.quoteReplacement(
+                                        Character.toString(Integer.parseInt(escape.group(1), 8))));
+        return PathBytes.path(
+                (path.startsWith("/") ? path : "/" + path).getBytes(StandardCharsets.ISO_8859_1));
+    }
+
     /** The mount point of the file system that a path without symlinks is on. */
-    Path mountPointOf(Path path) {
+    public Path mountPointOf(Path path) {
         Path at = path;
-        while (!typesByMountPoint.containsKey(at) && at.getParent() != null) {
+        while (!mountsByPoint.containsKey(at) && at.getParent() != null) {
             at = at.getParent();
         }
         return at;
     }
 
+    Optional<Mount> mountOf(Path path) {
+        return Optional.ofNullable(mountsByPoint.get(mountPointOf(path)));
+    }
+
     /** Returns the type of a path's file system, such as {@code ext4}. */
     String typeOf(Path path) {
-        return typesByMountPoint.getOrDefault(mountPointOf(path), "an unknown file system");
+        return mountOf(path).map(Mount::type).orElse("an unknown file system");
     }
 
     /** The mount points below a folder, without itself. */
-    List<Path> mountPointsBelow(Path folder) {
-        return typesByMountPoint.keySet().stream()
+    public List<Path> mountPointsBelow(Path folder) {
+        return mountsByPoint.keySet().stream()
                 .filter(point -> point.startsWith(folder) && !point.equals(folder))
                 .toList();
+    }
+
+    /** Returns why the mount at a mount point is not one of the machine's local file systems; empty if it is. */
+    Optional<String> whyNotLocal(Path point) {
+        Mount mount = mountOf(point).orElseThrow();
+        if (READ_ONLY_IMAGES.contains(mount.type())
+                || mount.source().startsWith("/dev/loop")
+                || !(mount.source().startsWith("/dev/") || mount.type().equals("zfs"))) {
+            return Optional.of(mount.type() + " is mounted here, which is no local disk");
+        }
+        // Each subvolume of btrfs is mounted like a folder of another one.
+        return mountsByPoint.values().stream()
+                .takeWhile(earlier -> !earlier.equals(mount) && !mount.type().equals("btrfs"))
+                .filter(earlier -> earlier.device().equals(mount.device()))
+                .filter(earlier -> mount.root().startsWith(earlier.root()))
+                .findFirst()
+                .map(earlier -> earlier.point().resolve(earlier.root().relativize(mount.root())))
+                .filter(original -> !original.equals(point))
+                .map(original -> "this is a bind mount of " + original);
     }
 }

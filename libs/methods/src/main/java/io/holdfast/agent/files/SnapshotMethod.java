@@ -15,12 +15,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The method {@code READ:snap}: a point-in-time file backup from btrfs snapshots. Its pieces have the format of
+ * The method {@code READ:snap}: a point-in-time file backup from btrfs and LVM snapshots. Its pieces have the format of
  * {@link FilesMethod}, which restores them, and the two share the file cache.
  */
 public final class SnapshotMethod implements Method {
     private final FilesMethod files;
     private final BtrfsSnapshotManager snapshots;
+    private final Path journalFolder;
     private final InstantSource clock;
 
     /**
@@ -32,8 +33,14 @@ public final class SnapshotMethod implements Method {
             throws IOException {
         this.files = files;
         this.snapshots = new BtrfsSnapshotManager(journalFolder);
+        this.journalFolder = journalFolder;
         this.clock = clock;
+        removeLeftovers();
+    }
+
+    private void removeLeftovers() throws IOException {
         snapshots.removeLeftovers();
+        LvmSnapshots.removeLeftovers(journalFolder);
     }
 
     @Override
@@ -72,6 +79,7 @@ public final class SnapshotMethod implements Method {
     private final class Reading implements FromSnapshot {
         private final BackupJob.Spec spec;
         private final ClientKeys keys;
+        private final LvmSnapshots volumes = new LvmSnapshots(journalFolder);
         private @Nullable Taken taken;
 
         /** @param clock fixed at the time just before the first snapshot */
@@ -84,23 +92,28 @@ public final class SnapshotMethod implements Method {
 
         @Override
         public void take(JobMonitor monitor) throws IOException {
-            snapshots.removeLeftovers();
+            removeLeftovers();
             // A file that was written just before may be written again with the same time stamp.
             InstantSource then = InstantSource.fixed(clock.instant());
             Path source = BackupJob.resolveSource(spec, monitor);
             taken =
                     new Taken(
                             source,
-                            SnapshotViewBuilder.build(spec, source, snapshots, monitor),
+                            SnapshotViewBuilder.build(spec, source, snapshots, volumes, monitor),
                             then);
         }
 
         @Override
         public Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException {
             Taken from = Objects.requireNonNull(taken, "no snapshot was taken");
-            return FilesMethod.outcome(
-                    new BackupJob(spec, keys, storage, monitor, from.clock())
-                            .run(from.source(), from.view()));
+            try {
+                return FilesMethod.outcome(
+                        new BackupJob(spec, keys, storage, monitor, from.clock())
+                                .run(from.source(), from.view()));
+            } catch (IOException e) {
+                volumes.requireIntact(); // names the cause of a failed read
+                throw e;
+            }
         }
 
         @Override
@@ -109,7 +122,11 @@ public final class SnapshotMethod implements Method {
                 taken.view().close();
                 taken = null;
             }
-            snapshots.remove(spec.job());
+            try {
+                volumes.remove();
+            } finally {
+                snapshots.remove(spec.job());
+            }
         }
     }
 }

@@ -13,13 +13,13 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * A point-in-time view of a source, assembled from snapshots. Thread-safe.
  *
- * <p>A snapshot holds one subvolume. Where another subvolume is nested, or a file system is mounted, it has a folder
+ * <p>A snapshot holds one subvolume or logical volume. Where another subvolume is nested, or a file system is mounted, it has a folder
  * without that content. At such a <em>joint</em> the reader is redirected into another snapshot, or else into the live tree. All
  * paths are those below the source, so neither the piece nor the job's log shows where the snapshots are.
  */
 final class SnapshotView implements AutoCloseable {
     /** A view without snapshots, which reads the live tree. */
-    static final SnapshotView NONE = new SnapshotView(-1, new byte[0]);
+    static final SnapshotView NONE = new SnapshotView(-1, new byte[0], () -> {});
 
     private static final byte[] ROOT_PATH = {};
     private static final byte[] DOT = {'.'};
@@ -27,12 +27,18 @@ final class SnapshotView implements AutoCloseable {
 
     private final int liveFd;
     private final byte[] singleFileName;
+    private final Check check;
     private final Map<ByteBuffer, Joint> jointsByPath = new ConcurrentHashMap<>();
 
     /** Maps each snapshot's device number to that of its live subvolume. */
     private final Map<Long, Long> liveDeviceBySnapshot = new ConcurrentHashMap<>();
 
     private final Set<Long> readOnlyDevices = ConcurrentHashMap.newKeySet();
+
+    /** Throws if a snapshot has become invalid. */
+    interface Check {
+        void requireIntact() throws IOException;
+    }
 
     private sealed interface Joint {}
 
@@ -51,7 +57,8 @@ final class SnapshotView implements AutoCloseable {
      * @param liveFd the open source folder, or the parent of a single-file source; closed with this view
      * @param singleFileName the name of a single-file source; otherwise empty
      */
-    SnapshotView(int liveFd, byte[] singleFileName) {
+    SnapshotView(int liveFd, byte[] singleFileName, Check check) {
+        this.check = check;
         this.liveFd = liveFd;
         this.singleFileName = singleFileName;
     }
@@ -76,6 +83,15 @@ final class SnapshotView implements AutoCloseable {
     /** Whether this live device is read from a snapshot or is read-only. */
     boolean isFrozen(long device) {
         return liveDeviceBySnapshot.containsValue(device) || readOnlyDevices.contains(device);
+    }
+
+    boolean isSnapshot(FileScanner.Stat stat) {
+        return liveDeviceBySnapshot.containsKey(stat.device());
+    }
+
+    /** Fails if what was read may be incomplete, because a snapshot has overflowed. */
+    void requireIntact() throws IOException {
+        check.requireIntact();
     }
 
     /** The path by which a reader opens the source. */
@@ -144,7 +160,7 @@ final class SnapshotView implements AutoCloseable {
         if (jointsByPath.isEmpty()) {
             return found;
         }
-        boolean inSnapshot = liveDeviceBySnapshot.containsKey(parent.device());
+        boolean inSnapshot = isSnapshot(parent);
         if (inSnapshot && found.inode() == BtrfsIoctls.STUB_INODE && !isJoint(path)) {
             mapToLive(path, "the agent did not find this subvolume when it took the snapshots");
         }

@@ -17,7 +17,7 @@ import java.util.TreeSet;
 
 /**
  * Makes the {@link SnapshotView} of a backup: finds the subvolumes and mounts that the backup will read, from the top down, and
- * takes one snapshot of each subvolume. A source that gets none fails the job; what is below a source and gets none is
+ * takes one snapshot of each subvolume and logical volume. A source that gets none fails the job; what is below a source and gets none is
  * read live, with a warning. Used once, by one thread.
  */
 final class SnapshotViewBuilder {
@@ -28,6 +28,7 @@ final class SnapshotViewBuilder {
 
     private final BackupJob.Spec spec;
     private final BtrfsSnapshotManager snapshots;
+    private final LvmSnapshots volumes;
     private final JobMonitor monitor;
     private final FileScanner scanner;
     private final IncludeFilter sources;
@@ -45,10 +46,11 @@ final class SnapshotViewBuilder {
     private int examinedCount;
 
     private SnapshotViewBuilder(
-            BackupJob.Spec spec, Path source, BtrfsSnapshotManager snapshots, JobMonitor monitor)
+            BackupJob.Spec spec, Path source, BtrfsSnapshotManager snapshots, LvmSnapshots volumes, JobMonitor monitor)
             throws IOException {
         this.spec = spec;
         this.snapshots = snapshots;
+        this.volumes = volumes;
         this.monitor = monitor;
         this.scanner = new FileScanner(spec.rules());
         this.mounts = MountTable.read();
@@ -60,19 +62,19 @@ final class SnapshotViewBuilder {
         this.sources = new IncludeFilter(oneFile ? sourcePaths : several);
         this.view =
                 new SnapshotView(
-                        SymlinkPolicy.openReal(PathBytes.of(base), Posix.O_DIRECTORY), file);
+                        SymlinkPolicy.openReal(PathBytes.of(base), Posix.O_DIRECTORY), file, volumes::requireIntact);
     }
 
     /**
-     * Takes the snapshots. The caller must remove them through {@code snapshots}, even on failure.
+     * Takes the snapshots. The caller must remove them through {@code snapshots} and {@code volumes}, even on failure.
      *
      * @param source the source's real path
      * @throws JobFailed if a source cannot be snapshotted
      */
     static SnapshotView build(
-            BackupJob.Spec spec, Path source, BtrfsSnapshotManager snapshots, JobMonitor monitor)
+            BackupJob.Spec spec, Path source, BtrfsSnapshotManager snapshots, LvmSnapshots volumes, JobMonitor monitor)
             throws IOException {
-        SnapshotViewBuilder builder = new SnapshotViewBuilder(spec, source, snapshots, monitor);
+        SnapshotViewBuilder builder = new SnapshotViewBuilder(spec, source, snapshots, volumes, monitor);
         try {
             builder.build();
             return builder.view;
@@ -100,7 +102,7 @@ final class SnapshotViewBuilder {
                 path != null;
                 path = pendingPaths.pollFirst()) {
             monitor.checkCancelled();
-            if (isBackedUp(path) && isBtrfs(absolute(path))) {
+            if (isBackedUp(path) && canSnapshot(absolute(path))) {
                 examine(path);
             }
         }
@@ -128,11 +130,11 @@ final class SnapshotViewBuilder {
             }
             throw noSnapshotError(source, e.reason());
         }
-        if (!isBtrfs(absolute(source))) {
+        if (!canSnapshot(absolute(source))) {
             throw noSnapshotError(
                     source,
                     noSnapshotReason(absolute(source))
-                            + ". Move it to btrfs, or back it up without a snapshot");
+                            + ". Move it to LVM or btrfs, or back it up without a snapshot");
         }
         if (stat.mountRoot() && (stat.mode() & Posix.S_IFMT) != Posix.S_IFDIR) {
             throw noSnapshotError(source, "it is a file that is mounted. Name its real path");
@@ -157,7 +159,7 @@ final class SnapshotViewBuilder {
         return sources.includes(path);
     }
 
-    /** Adds a folder to the view if a btrfs subvolume or mount begins there. */
+    /** Adds a folder to the view if a btrfs subvolume or a mount begins there. */
     private void examine(byte[] path) throws IOException {
         if (path.length > 0 && !sources.leadsToInclude(path) && ++examinedCount > MAX_SUBVOLUMES) {
             view.mapToLive(
@@ -172,9 +174,10 @@ final class SnapshotViewBuilder {
         }
         try {
             FileScanner.Stat stat = Posix.fstat(folder, path);
+            boolean isBtrfs = isBtrfs(absolute(path));
             if (path.length > 0
-                    && stat.inode() != BtrfsIoctls.SUBVOLUME_ROOT_INODE
-                    && !stat.mountRoot()) {
+                    && !(isBtrfs && stat.inode() == BtrfsIoctls.SUBVOLUME_ROOT_INODE)
+                    && !mounts.mountPointOf(absolute(path)).equals(absolute(path))) {
                 return;
             }
             view.mapToLive(path, "no source is on it");
@@ -183,7 +186,11 @@ final class SnapshotViewBuilder {
                 return;
             }
             try {
-                mapSubvolume(path, stat);
+                if (isBtrfs) {
+                    mapSubvolume(path, stat);
+                } else {
+                    mapLogicalVolume(path, stat);
+                }
             } catch (IOException e) {
                 String reason =
                         e instanceof Posix.Failure failure ? failure.reason() : ErrorText.of(e);
@@ -192,7 +199,7 @@ final class SnapshotViewBuilder {
                 }
                 view.mapToLive(path, reason);
             }
-            if (examinedCount < MAX_SUBVOLUMES) {
+            if (isBtrfs && examinedCount < MAX_SUBVOLUMES) {
                 BtrfsIoctls.nestedSubvolumes(folder, MAX_SUBVOLUMES)
                         .forEach(below -> pendingPaths.add(PathBytes.join(path, below)));
             }
@@ -229,6 +236,17 @@ final class SnapshotViewBuilder {
                         .formatted(mount));
     }
 
+    private void mapLogicalVolume(byte[] path, FileScanner.Stat live) throws IOException {
+        MountTable.Mount mount = mounts.mountOf(absolute(path)).orElseThrow();
+        Integer snapshot = snapshotFdByDevice.get(live.device());
+        if (snapshot == null) {
+            snapshot = volumes.open(mount, monitor);
+            snapshotFdByDevice.put(live.device(), snapshot);
+        }
+        byte[] within = PathBytes.of(mount.inFileSystem(absolute(path)));
+        mapToSnapshot(path, live, snapshot, List.of(Arrays.copyOfRange(within, 1, within.length)));
+    }
+
     private int snapshotOf(int subvolume, FileScanner.Stat top, Path mount) throws IOException {
         Integer snapshot = snapshotFdByDevice.get(top.device());
         if (snapshot == null) {
@@ -259,10 +277,18 @@ final class SnapshotViewBuilder {
         return mounts.typeOf(path).equals("btrfs");
     }
 
-    private String noSnapshotReason(Path path) {
+    private boolean canSnapshot(Path path) {
         return isBtrfs(path)
+                || mounts.mountOf(path)
+                        .filter(mount -> mount.type().matches("ext[234]|xfs"))
+                        .filter(mount -> LvmSnapshots.isLogicalVolume(mount.device()))
+                        .isPresent();
+    }
+
+    private String noSnapshotReason(Path path) {
+        return canSnapshot(path)
                 ? "it cannot be opened"
-                : "it is on %s, and this agent takes snapshots of btrfs alone"
+                : "it is on %s, and this agent takes snapshots only of btrfs, and of ext4 and XFS directly on LVM"
                         .formatted(mounts.typeOf(path));
     }
 

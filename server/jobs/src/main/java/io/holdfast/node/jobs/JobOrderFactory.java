@@ -96,6 +96,7 @@ public final class JobOrderFactory {
                         .setExcludeCaches(rules.excludeCaches())
                         .setExcludeLarger(rules.excludeLarger().orElse(0L))
                         .setShipWal(client.shipWal())
+.setSnapshot(rules.snapshot() || pair.input().has(Source.SNAP))
                         .setRunBefore(runsHooks ? rules.runBefore().orElse("") : "")
                         .setRunAfter(runsHooks ? rules.runAfter().orElse("") : "")
                         .setRunSeconds((int) rules.runLimit().toSeconds())
