@@ -20,6 +20,7 @@ import java.util.regex.Pattern;
  * @param runLimit the timeout of each hook
  * @param bandwidth bytes that the agent may send in a second
  * @param quota bytes that the agent may send within 30 days; overrides the policy's quota
+ * @param system whether all local file systems and a rescue image are backed up besides the sources
  */
 public record BackupRules(
         List<String> exclude,
@@ -31,7 +32,11 @@ public record BackupRules(
         Optional<String> runAfter,
         Duration runLimit,
         Optional<Long> bandwidth,
-        Optional<Long> quota) {
+        Optional<Long> quota,
+        boolean system) {
+
+    public static final String SYSTEM_KEY = "system";
+
     /** The default timeout of a hook. */
     public static final Duration RUN_LIMIT = Duration.ofHours(1);
 
@@ -58,6 +63,7 @@ public record BackupRules(
                     EXCLUDE_CACHES,
                     EXCLUDE_LARGER,
                     SNAPSHOT_KEY,
+                    SYSTEM_KEY,
                     RUN_BEFORE,
                     RUN_AFTER,
                     RUN_LIMIT_KEY,
@@ -91,6 +97,12 @@ public record BackupRules(
                     excludeLarger.get().toString(),
                     "at least 1kB; a size with its unit, such as 10MB");
         }
+        if (system && oneFileSystem) {
+            throw new FormatException(
+                    "client system",
+                    "true",
+                    "no oneFileSystem, which would omit all disks but one");
+        }
         runBefore.ifPresent(BackupRules::requireProgram);
         runAfter.ifPresent(BackupRules::requireProgram);
         if (!runLimit.isPositive() || runLimit.compareTo(MAX_RUN_LIMIT) > 0) {
@@ -100,6 +112,32 @@ public record BackupRules(
             throw new FormatException(
                     "client bandwidth", bandwidth.get().toString(), "at least 1kB in a second");
         }
+    }
+
+    /** Creates rules that back up only the sources. */
+    public BackupRules(
+            List<String> exclude,
+            boolean oneFileSystem,
+            boolean excludeCaches,
+            Optional<Long> excludeLarger,
+            boolean snapshot,
+            Optional<String> runBefore,
+            Optional<String> runAfter,
+            Duration runLimit,
+            Optional<Long> bandwidth,
+            Optional<Long> quota) {
+        this(
+                exclude,
+                oneFileSystem,
+                excludeCaches,
+                excludeLarger,
+                snapshot,
+                runBefore,
+                runAfter,
+                runLimit,
+                bandwidth,
+                quota,
+                false);
     }
 
     /** Throws a {@link FormatException} unless {@code name} is a bare file name, without path or arguments. */
@@ -127,7 +165,8 @@ public record BackupRules(
                         .orElse(RUN_LIMIT),
                 info.optional(BANDWIDTH_KEY)
                         .map(text -> info.parse(BANDWIDTH_KEY, text, ByteSize::parseRate)),
-                PolicyResource.parseQuota(info));
+                PolicyResource.parseQuota(info),
+                parseFlag(info, SYSTEM_KEY));
     }
 
     static boolean parseFlag(ResourceInfo info, String key) {
@@ -147,6 +186,9 @@ public record BackupRules(
         excludeLarger.ifPresent(bytes -> info.put(EXCLUDE_LARGER, ByteSize.of(bytes)));
         if (snapshot) {
             info.put(SNAPSHOT_KEY, "true");
+        }
+        if (system) {
+            info.put(SYSTEM_KEY, "true");
         }
         runBefore.ifPresent(name -> info.put(RUN_BEFORE, name));
         runAfter.ifPresent(name -> info.put(RUN_AFTER, name));

@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The typed view of a resource of type {@code client}: a system whose data is backed up.
@@ -59,6 +60,12 @@ public record ClientResource(
     /** The only source of a device: its tag and its settings. */
     public static final String SETTINGS = "settings://TAG";
 
+    /** The source that {@link BackupRules#system} adds beside {@code /}. */
+    public static final String RESCUE_SOURCE = "rescue://system";
+
+    /** The bootable file in the dump of {@link #RESCUE_SOURCE}. */
+    public static final String RESCUE_IMAGE = "rescue.iso";
+
     private static final String RETIRED_KEY = "retired";
     private static final String CRITICAL_KEY = "critical";
     private static final String NON_CRITICAL = "non-critical";
@@ -86,7 +93,10 @@ public record ClientResource(
         sources = sources.stream().map(ClientResource::canonical).distinct().toList();
         for (String source : sources) {
             if (Source.isNamed(source)) {
-                requireNamed(source, sources.size() == 1);
+                requireNamed(source, sources.size() == 1 && !rules.system());
+                if (source.equals(RESCUE_SOURCE)) {
+                    throw new FormatException("client source", source, "--system instead");
+                }
                 continue;
             }
             if (!source.startsWith("/") || source.length() > 4096) {
@@ -311,7 +321,7 @@ public record ClientResource(
 
     /** Returns the names of the agent methods that the sources require. */
     public List<String> methods() {
-        return sources.stream()
+        return allSources().stream()
                 .map(source -> Source.isNamed(source) ? Source.parse(source).word() : Source.FILES)
                 .distinct()
                 .toList();
@@ -353,6 +363,38 @@ public record ClientResource(
                         .filter(one ->
                                 sources.stream().noneMatch(s -> !s.equals(one) && isIn(one, s)))
                         .toList();
+    }
+
+    /** Returns the outermost sources. For a whole system they omit {@code /}, which only a rescue image restores. */
+    public List<String> separateSources() {
+        if (!rules.system()) {
+            return parts().isEmpty() ? List.of(sourcePath()) : parts();
+        }
+        List<String> own = sources.stream().filter(source -> !source.equals("/")).toList();
+        return own.stream()
+                .filter(one -> own.stream().noneMatch(s -> !s.equals(one) && isIn(one, s)))
+                .toList();
+    }
+
+    /** Like {@link #sourcePath}, for a backup of the whole client. */
+    public String backupRoot() {
+        return rules.system() ? "/" : sourcePath();
+    }
+
+    /** Like {@link #parts}, for a backup of the whole client. A system's sources stay listed, since each is checked and confirmed by itself. */
+    public List<String> backupParts() {
+        return rules.system()
+                ? Stream.of(List.of("/"), separateSources(), List.of(RESCUE_SOURCE))
+                        .flatMap(List::stream)
+                        .toList()
+                : parts();
+    }
+
+    /** Returns the sources, with those that {@link BackupRules#system} adds. */
+    public List<String> allSources() {
+        return rules.system()
+                ? Stream.concat(sources.stream(), Stream.of("/", RESCUE_SOURCE)).distinct().toList()
+                : sources;
     }
 
     public static ClientResource of(Resource resource) {

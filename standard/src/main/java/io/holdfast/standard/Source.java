@@ -36,6 +36,9 @@ public record Source(String method, String what, List<Param> params) {
     /** The method that reads files from a snapshot. */
     public static final String SNAP = "snap";
 
+    /** A parameter of the files method: it reads all of {@code /} that is on local disks, besides the listed sources. */
+    public static final String LOCAL_FILE_SYSTEMS = "local-file-systems";
+
     /** The methods that an agent has without a package. */
     public static final List<String> BUILT_IN =
             Stream.of(SourceKind.values()).map(SourceKind::method).toList();
@@ -60,6 +63,7 @@ public record Source(String method, String what, List<Param> params) {
     private static final Set<String> FILE_FLAGS =
             Set.of(
                     "one-file-system",
+                    LOCAL_FILE_SYSTEMS,
                     "overwrite",
                     "dry-run",
                     "numeric-owners",

@@ -33,7 +33,8 @@ public enum SourceKind {
     LIBVIRT(
             Content.GUEST,
             name -> name.matches("[^-/'\\p{Cntrl}][^/'\\p{Cntrl}]{0,199}"),
-            "Write libvirt://NAME, with a name of this host's 'virsh list --all', without slashes or quotes");
+            "Write libvirt://NAME, with a name of this host's 'virsh list --all', without slashes or quotes"),
+    RESCUE(Content.OTHER, "system"::equals, "Write rescue://system");
 
     private enum Content {
         DATABASE,

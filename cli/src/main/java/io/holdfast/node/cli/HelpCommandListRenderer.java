@@ -14,7 +14,7 @@ final class HelpCommandListRenderer {
             Backups: versions diff cat extract mount downloads import history report verify \
             job group schedule method
             Retention: policy retention expire hold mark undelete gc
-            Disaster recovery: drill rehearse plan switchover auto-failover ack-policy replication link \
+            Disaster recovery: drill rehearse plan rescue switchover auto-failover ack-policy replication link \
             loss-ledger reconcile recover verify-mbr readmit contact
             Cluster and storage: site node storage device catalog alert export apply upgrade
             Installation: server agent portal join invitation bootstrap

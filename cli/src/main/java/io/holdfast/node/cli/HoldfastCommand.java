@@ -19,6 +19,7 @@ import io.holdfast.node.cli.browse.ExtractCommand;
 import io.holdfast.node.cli.browse.FindCommand;
 import io.holdfast.node.cli.browse.LsCommand;
 import io.holdfast.node.cli.browse.MountCommand;
+import io.holdfast.node.cli.browse.RescueCommand;
 import io.holdfast.node.cli.browse.VersionsCommand;
 import io.holdfast.node.cli.clients.AgentCommand;
 import io.holdfast.node.cli.clients.BootstrapCommand;
@@ -149,6 +150,7 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
                     LsCommand.class,
                     VersionsCommand.class,
                     RestoreCommand.class,
+                    RescueCommand.class,
                     ExtractCommand.class,
                     ImportCommand.class,
                     DownloadsCommand.class,

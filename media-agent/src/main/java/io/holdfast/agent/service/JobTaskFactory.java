@@ -31,6 +31,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.WalSource;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageTarget;
@@ -60,13 +61,16 @@ final class JobTaskFactory {
     private final HookedBackupRunner hookedRunner;
     private final OwnerRestoreFolders ownerRestores;
     private final ChildProcessJobRunner childRunner;
+    private final boolean isRescueSystem;
     private final UploadRateLimiter rateLimiter = new UploadRateLimiter(System::nanoTime);
 
     JobTaskFactory(
             MediaAgentService.Options options,
             MethodRegistry methods,
             HookedBackupRunner hookedRunner,
-            ChildProcessJobRunner childRunner) {
+            ChildProcessJobRunner childRunner,
+            boolean isRescueSystem) {
+        this.isRescueSystem = isRescueSystem;
         this.childRunner = childRunner;
         this.options = options;
         this.methods = methods;
@@ -80,6 +84,14 @@ final class JobTaskFactory {
      * @throws RuntimeException with a message for the caller if the order is invalid
      */
     JobTask create(UUID id, JobOrder order, Epoch epoch) {
+        if (isRescueSystem
+                && !(order.hasRestore()
+                        && Identifier.parse(order.getOutput()).has(SourceKind.RESCUE.method()))) {
+            // A backup would pass for the client's, and restored files would end with the reboot.
+            throw RpcErrors.refused(
+                    "The machine is running its rescue image, and takes no job but the restore of its system",
+                    "Finish 'holdfast rescue', and reboot it");
+        }
         return switch (order.getWhatCase()) {
             case BACKUP -> backupTask(id, order, order.getBackup(), epoch);
             case RESTORE -> restoreTask(id, order, order.getRestore(), epoch);

@@ -52,6 +52,8 @@ import io.holdfast.agent.proto.v1.QueryRequest;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.push.PackageReceiver;
+import io.holdfast.agent.rescue.RescueMethod;
+import io.holdfast.agent.rescue.RescueSystem;
 import io.holdfast.agent.stream.HookRunner;
 import io.holdfast.agent.tree.ChangeLister;
 import io.holdfast.chunk.ChunkId;
@@ -76,6 +78,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
@@ -153,6 +156,8 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         Path home = options.dataDir();
         Method snap = new SnapshotMethod(files, home.resolve("snapshots"), options.clock());
         List<Method> more = new ArrayList<>(List.of(new VolumeMethod(snap, files, home)));
+        Optional<RescueSystem> rescueSystem = RescueSystem.detect();
+        more.add(new RescueMethod(files, home, rescueSystem));
         more.addAll(extraMethods);
         more.addAll(StreamMethods.builtIn(home, options.version()));
         VolumeMethod.clearLeftovers(home);
@@ -172,7 +177,8 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                         methods,
                         new HookedBackupRunner(
                                 new HookRunner(options.dataDir().resolve("hooks")), jobStateStore),
-                        childRunner);
+                        childRunner,
+                        rescueSystem.isPresent());
         this.planActions = new PlanActions(home);
         this.jobs = new AgentJobRunner(jobStateStore, taskFactory);
         this.packageReceiver = new PackageReceiver(host, options.tls(), methods, jobs);

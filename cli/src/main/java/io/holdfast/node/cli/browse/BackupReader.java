@@ -65,7 +65,7 @@ final class BackupReader implements Closeable {
         source.readClusterState(clientKeys == null ? Optional.of(passphrase()) : Optional.empty());
     }
 
-    private char[] passphrase() throws IOException {
+    char[] passphrase() throws IOException {
         if (passphrase == null) {
             passphrase = PassphraseReader.read(passphraseFile, false);
         }

@@ -19,6 +19,8 @@ import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.resourcefile.EditableResourceType;
+import io.holdfast.standard.BackupRules;
+import io.holdfast.standard.BooleanParser;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
@@ -71,6 +73,9 @@ public final class ClientCommand {
     static Map<String, String> withDefaults(
             Map<String, String> fields, String name, ClusterClient cluster) {
         fields.putIfAbsent("address", name);
+        if (BooleanParser.tryParse(fields.getOrDefault(BackupRules.SYSTEM_KEY, "")).orElse(false)) {
+            fields.putIfAbsent("source", "/");
+        }
         fields.putIfAbsent("owner", cluster.context().operator());
         fields.putIfAbsent("group", ClusterFolderCreator.DEFAULT_GROUP);
         return fields;
@@ -196,7 +201,7 @@ public final class ClientCommand {
                     command,
                     EditableResourceType.CLIENT,
                     true,
-                    Set.of("address", "owner", "group"));
+                    Set.of("address", "owner", "group", "source"));
         }
 
         private static ClientResource clientFromOptions(
@@ -206,6 +211,11 @@ public final class ClientCommand {
                             ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT),
                             name,
                             cluster);
+            if (!fields.containsKey("source")) {
+                throw CliException.usage(
+                        "Missing --source: what should be backed up?",
+                        "Add --source PATH, or --system for the whole machine.");
+            }
             if (isPrivate) {
                 DedupDomainAssigner.putPrivateKeyField(fields, name);
             }

@@ -116,7 +116,8 @@ public final class JobCommand {
             for (Identifier.Param param : input.params()) {
                 String name = name(param);
                 if (!List.of("files", "snap", "source:").contains(name)
-                        && !(name.equals("one-file-system") && client.rules().oneFileSystem())) {
+                        && !(name.equals("one-file-system") && client.rules().oneFileSystem())
+                        && !(name.equals(Source.LOCAL_FILE_SYSTEMS) && client.rules().system())) {
                     throw CliException.usage(
                             "A backup of client %s does not support the parameter '%s'; nothing was started."
                                     .formatted(client.name(), name),
@@ -134,7 +135,7 @@ public final class JobCommand {
             if (several.isEmpty()) {
                 return input.location();
             }
-            if (!several.equals(client.parts())) {
+            if (!several.equals(client.backupParts())) {
                 throw CliException.failed(
                         "These are not the sources that client %s has now; nothing was started."
                                 .formatted(client.name()),

@@ -21,7 +21,7 @@ public record ConfirmationService(ClusterStateStore store, InstantSource clock) 
         List<String> named = request.sources();
         List<String> sources =
                 named == null || named.isEmpty()
-                        ? client.view().sources()
+                        ? client.view().allSources()
                         : named.stream()
                                 .map(name -> source(client.view(), name))
                                 .distinct()
@@ -48,13 +48,13 @@ public record ConfirmationService(ClusterStateStore store, InstantSource clock) 
     }
 
     private static String source(ClientResource client, String name) {
-        return client.sources().stream()
+        return client.allSources().stream()
                 .filter(source -> source.equals(name) || (source + "/").equals(name))
                 .findFirst()
                 .orElseThrow(() ->
                         ApiException.usage(
                                 "Client %s has no source '%s'; nothing was confirmed"
                                         .formatted(client.name(), name),
-                                "Name one of: " + String.join(", ", client.sources())));
+                                "Name one of: " + String.join(", ", client.allSources())));
     }
 }

@@ -251,6 +251,7 @@ public final class DestructiveChanges {
                         .toList();
         return !(now.exclude().isEmpty() || kept.equals(now.exclude()))
                 || isRaised(now.excludeLarger(), was.excludeLarger())
+                || (was.system() && !now.system())
                 || (now.oneFileSystem() && !was.oneFileSystem())
                 || (now.excludeCaches() && !was.excludeCaches());
     }

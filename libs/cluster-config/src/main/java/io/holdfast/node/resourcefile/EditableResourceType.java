@@ -6,6 +6,7 @@ import static io.holdfast.node.resourcefile.ResourceField.reference;
 import static io.holdfast.node.resourcefile.ResourceField.required;
 
 import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.BooleanParser;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
@@ -202,6 +203,10 @@ public enum EditableResourceType {
                     BOOLEAN_LABEL,
                     "Exclude folders that are marked as caches by a CACHEDIR.TAG."),
             optional("excludeLarger", "SIZE", "Exclude files larger than this, as in 2GB."),
+            optional(
+                    BackupRules.SYSTEM_KEY,
+                    BOOLEAN_LABEL,
+                    "Also back up all local file systems and a rescue image, for: holdfast rescue. The client needs the package rear."),
             optional(
                     "snapshot",
                     BOOLEAN_LABEL,

@@ -71,15 +71,16 @@ public final class StreamBackup {
     static Method.Transfer ofOne(Method.Backup backup, StreamMethod.Dumper dumper) {
         String source = backup.piece().record().dataPiece();
         StreamBackup one = new StreamBackup(backup, Map.of(source, dumper));
-        Method.Transfer transfer = (storage, monitor) -> {
-            PieceWriter.Source reading =
-                    writer -> {
-                        one.passes++;
-                        return one.dump(source, "", writer, writer.newLane(), storage);
-                    };
-            return commit(backup.piece(), backup, reading, storage, monitor)
-                    .addSourceFiles(one.sizesBySource.getOrDefault(source, 0L));
-        };
+        Method.Transfer transfer =
+                (storage, monitor) -> {
+                    PieceWriter.Source reading =
+                            writer -> {
+                                one.passes++;
+                                return one.dump(source, "", writer, writer.newLane(), storage);
+                            };
+                    return commit(backup.piece(), backup, reading, storage, monitor)
+                            .addSourceFiles(one.sizesBySource.getOrDefault(source, 0L));
+                };
         return JobSnapshots.around(transfer, Optional.empty(), List.of(dumper));
     }
 
@@ -89,7 +90,10 @@ public final class StreamBackup {
         for (NamedSource named : backup.order().getNamedList()) {
             dumpersBySource.put(
                     Source.parse(named.getSource()).toString(),
-                    dumperFor(Identifier.parse(named.getInput()), methods, backup.order().getSnapshot()));
+                    dumperFor(
+                            Identifier.parse(named.getInput()),
+                            methods,
+                            backup.order().getSnapshot()));
         }
         List<String> sources = Source.several(backup.input());
         if (!sources.stream()
@@ -107,7 +111,8 @@ public final class StreamBackup {
                 : several.dumpsAndFilesTransfer(methods);
     }
 
-    private static StreamMethod.Dumper dumperFor(Identifier input, MethodRegistry methods, boolean fromSnapshot) {
+    private static StreamMethod.Dumper dumperFor(
+            Identifier input, MethodRegistry methods, boolean fromSnapshot) {
         try {
             return methods.forSource(input) instanceof StreamMethod method
                     ? (fromSnapshot ? method.dumpSnapshot(input) : method.dump(input))
@@ -147,8 +152,11 @@ public final class StreamBackup {
                     ManifestEntry folder = ManifestEntry.directory(new byte[0], attributes, node);
                     return new PieceWriter.Contents(folder, 0, 0);
                 };
-        return JobSnapshots.around((storage, monitor) ->
-                addSourceResults(commit(specWithDumps(), backup, top, storage, monitor)), Optional.empty(), dumpersBySource.values());
+        return JobSnapshots.around(
+                (storage, monitor) ->
+                        addSourceResults(commit(specWithDumps(), backup, top, storage, monitor)),
+                Optional.empty(),
+                dumpersBySource.values());
     }
 
     private Method.Transfer dumpsAndFilesTransfer(MethodRegistry methods) {
@@ -170,7 +178,9 @@ public final class StreamBackup {
                                         backup.order()));
         return JobSnapshots.around(
                 (storage, monitor) -> addSourceResults(files.run(storage, monitor)),
-                files instanceof Method.FromSnapshot snapshot ? Optional.of(snapshot) : Optional.empty(),
+                files instanceof Method.FromSnapshot snapshot
+                        ? Optional.of(snapshot)
+                        : Optional.empty(),
                 dumpersBySource.values());
     }
 
@@ -214,7 +224,7 @@ public final class StreamBackup {
             outcome.addSourceFiles(
                     Source.isNamed(source)
                             ? sizesBySource.getOrDefault(source, FAILED_SIZE)
-                            : ofPaths.hasNext() ? ofPaths.next() : ofRoot);
+                            : ofPaths.hasNext() && !source.equals("/") ? ofPaths.next() : ofRoot);
         }
         return failures.isEmpty() ? outcome : outcome.setMessage(String.join(". ", failures));
     }

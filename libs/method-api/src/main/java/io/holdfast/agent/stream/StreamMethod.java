@@ -1,8 +1,8 @@
 package io.holdfast.agent.stream;
 
-import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Source;
 import java.io.IOException;
@@ -72,7 +72,9 @@ public interface StreamMethod extends Method {
 
     @Override
     default Transfer source(Backup backup) {
-        return transfer(backup, backup.order().getSnapshot() ? dumpSnapshot(backup.input()) : dump(backup.input()));
+        return transfer(
+                backup,
+                backup.order().getSnapshot() ? dumpSnapshot(backup.input()) : dump(backup.input()));
     }
 
     @Override

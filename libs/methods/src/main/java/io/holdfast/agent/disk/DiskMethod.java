@@ -1,8 +1,8 @@
 package io.holdfast.agent.disk;
 
-import io.holdfast.agent.files.LvmSnapshots;
 import io.holdfast.agent.files.BlockFile;
 import io.holdfast.agent.files.ImageLock;
+import io.holdfast.agent.files.LvmSnapshots;
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.DumpWriter;

@@ -76,9 +76,16 @@ final class AttributeWriter {
             monitor.warning(path, "attribute " + name + " refused");
             return;
         }
+        boolean isLabel = name.equals(FileScanner.SELINUX_LABEL);
+        if (isLabel && (stripPrivileges || !isRoot)) {
+            return; // a label can grant a program privileges; the file keeps its folder's default
+        }
         try {
             Posix.fsetxattr(fd, name, value, path);
         } catch (Posix.Failure e) {
+            if (isLabel && e.errno() == Posix.EOPNOTSUPP) {
+                return; // FAT and NFS have one label for the whole mount
+            }
             monitor.warning(path, "attribute not restored: " + e.getMessage());
         }
     }

@@ -64,6 +64,7 @@ public final class BackupJob {
      * @param cacheFolder where file caches and the scratch files of long lists are kept
      * @param workers threads that read; each holds about 20 MB
      * @param beside additional content of the piece
+     * @param isSystem whether the source is {@code /}, and all local file systems are read besides the {@code sources}
      */
     @SuppressWarnings("ArrayRecordComponent") // paths are bytes
     public record Spec(
@@ -78,7 +79,38 @@ public final class BackupJob {
             List<String> mounted,
             Path cacheFolder,
             int workers,
-            PieceWriter.Beside beside) {
+            PieceWriter.Beside beside,
+            boolean isSystem) {
+        /** Creates the spec of a backup that is limited to its sources. */
+        public Spec(
+                UUID job,
+                long epoch,
+                CatalogRecord record,
+                byte[] source,
+                boolean incremental,
+                Chunking chunking,
+                List<String> sources,
+                FileScanner.Rules rules,
+                List<String> mounted,
+                Path cacheFolder,
+                int workers,
+                PieceWriter.Beside beside) {
+            this(
+                    job,
+                    epoch,
+                    record,
+                    source,
+                    incremental,
+                    chunking,
+                    sources,
+                    rules,
+                    mounted,
+                    cacheFolder,
+                    workers,
+                    beside,
+                    false);
+        }
+
         public Spec {
             sources = List.copyOf(sources);
             mounted = List.copyOf(mounted);

@@ -85,6 +85,7 @@ final class BackupTreeReader implements PieceWriter.Source {
     private final FileCacheWriter cacheWriter;
     private final TreeSummary.Writer summary;
     private final IncludeFilter sources;
+    private final LocalFileSystems local;
     private final MountPointTracker mounts;
     private final ReadWorkQueue queue;
     private final FolderHeapBudget heapBudget;
@@ -116,7 +117,8 @@ final class BackupTreeReader implements PieceWriter.Source {
             FileScanner scanner,
             FileCacheLookup cache,
             FileCacheWriter cacheWriter,
-            TreeSummary.Writer summary) {
+            TreeSummary.Writer summary)
+            throws IOException {
         this.pass = pass;
         this.spec = pass.spec();
         this.monitor = pass.monitor();
@@ -128,8 +130,11 @@ final class BackupTreeReader implements PieceWriter.Source {
         this.cache = cache;
         this.cacheWriter = cacheWriter;
         this.summary = summary;
+        this.local = LocalFileSystems.of(spec);
         this.sources =
-                new IncludeFilter(spec.sources().stream().map(RestoreFolderManager::utf8).toList());
+                new IncludeFilter(
+                        spec.sources().stream().map(RestoreFolderManager::utf8).toList(),
+                        local::contains);
         this.counts = new SourceFileCounts(sources, spec.sources().size());
         this.mounts = new MountPointTracker(spec.source(), spec.mounted());
         this.heapBudget = new FolderHeapBudget(hook::spareBytes, hook.measureStepBytes());
@@ -367,7 +372,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                 monitor.warning(path, "this source is an empty folder: is it not mounted?");
             }
             if (!listing.isEmpty() && sources.includes(path)) {
-                view.warnIfLive(folder, path, monitor);
+                view.warnIfLive(folder, path, spec.isSystem(), monitor);
             }
             FolderInProgress parent = folder.parent;
             boolean mounted =
@@ -543,9 +548,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                 return;
             }
             String barrier =
-                    stat.device() == folder.stat.device() || sources.leadsToInclude(relative) || view.isSnapshot(stat) && !spec.rules().oneFileSystem()
-                            ? ""
-                            : scanner.mountSkipReason(open(below));
+                    sources.leadsToInclude(relative) ? "" : skipReason(folder, below, relative);
             folder.pendingCount.incrementAndGet();
             if (!barrier.isEmpty()) {
                 skip(relative, barrier);
@@ -553,6 +556,19 @@ final class BackupTreeReader implements PieceWriter.Source {
                 return;
             }
             queue.offer(below);
+        }
+
+        private String skipReason(FolderInProgress parent, FolderInProgress folder, byte[] path)
+                throws IOException {
+            String reason = local.skipReason(path);
+            if (!reason.isEmpty() && !sources.isInIncludePath(path)) {
+                return reason;
+            }
+            // An LVM snapshot is in no mount table, so its type cannot be looked up.
+            return folder.stat.device() == parent.stat.device()
+                            || (view.isSnapshot(folder.stat) && !spec.rules().oneFileSystem())
+                    ? ""
+                    : scanner.mountSkipReason(open(folder));
         }
 
         private void processSpecialFile(FolderInProgress folder, byte[] name, FileScanner.Stat stat)

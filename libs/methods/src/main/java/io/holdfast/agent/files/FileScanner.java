@@ -47,8 +47,8 @@ import org.jspecify.annotations.Nullable;
  *       with a slash: {@code /var/cache}, {@code build/*.o}. What is below an excluded folder is
  *       excluded too, and no pattern can re-include it. Otherwise the last pattern that matches decides, and one that begins with {@code !} re-includes what earlier ones exclude. The syntax is that of {@link Glob}.
  *   <li>Extended attributes of users ({@code user.*}), access control lists (POSIX, NFSv4, Samba), capabilities, and
- *       {@code trusted.*} as root. Not those that belong to the machine ({@code security.selinux},
- *       {@code security.ima}).
+ *       {@code trusted.*} as root, and SELinux labels. Not those that belong to the machine ({@code security.ima},
+ *       {@code security.evm}).
  *   <li>The flags that {@code chattr} sets, and the holes of sparse files.
  *   <li>Sockets are skipped.
  * </ul>
@@ -56,6 +56,8 @@ import org.jspecify.annotations.Nullable;
 public class FileScanner {
     static final String ACCESS_ACL = "system.posix_acl_access";
     static final String DEFAULT_ACL = "system.posix_acl_default";
+
+    static final String SELINUX_LABEL = "security.selinux";
 
     /** The ACLs of NFSv4 mounts, and those that Samba keeps. */
     static final Set<String> NETWORK_ACLS =
@@ -441,6 +443,7 @@ public class FileScanner {
         return xattr.startsWith("user.")
                 || xattr.startsWith("trusted.")
                 || xattr.equals("security.capability")
+                || xattr.equals(SELINUX_LABEL)
                 || NETWORK_ACLS.contains(xattr)
                 || xattr.equals(ACCESS_ACL)
                 || xattr.equals(DEFAULT_ACL);

@@ -12,6 +12,7 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.Source;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.File;
@@ -68,7 +69,8 @@ public final class FilesMethod implements Method {
 
     @Override
     public Parameters sourceParameters() {
-        return new Parameters(List.of(ONE_FILE_SYSTEM_FLAG), List.of(SOURCE_PARAM));
+        return new Parameters(
+                List.of(ONE_FILE_SYSTEM_FLAG, Source.LOCAL_FILE_SYSTEMS), List.of(SOURCE_PARAM));
     }
 
     @Override
@@ -129,7 +131,8 @@ public final class FilesMethod implements Method {
                 order.getMountedList(),
                 cacheFolder,
                 workers,
-                backup.piece().beside());
+                backup.piece().beside(),
+                input.has(Source.LOCAL_FILE_SYSTEMS));
     }
 
     /** Returns the sources as paths relative to the input's location. */

@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /** Selects the wanted paths of a tree. Thread-safe. */
@@ -19,14 +20,22 @@ final class IncludeFilter {
     /** Nothing outside these paths is included; empty for no restriction. */
     private final List<byte[]> bounds;
 
+    /** What is included besides the include paths. */
+    private final Predicate<byte[]> others;
+
     private final Set<Integer> foundIndexes = ConcurrentHashMap.newKeySet();
 
     /** @param includes paths below the tree's root; empty for everything */
     IncludeFilter(List<byte[]> includes) {
-        this(includes, List.of());
+        this(includes, List.of(), _ -> false);
     }
 
-    private IncludeFilter(List<byte[]> includes, List<byte[]> bounds) {
+    IncludeFilter(List<byte[]> includes, Predicate<byte[]> others) {
+        this(includes, List.of(), others);
+    }
+
+    private IncludeFilter(List<byte[]> includes, List<byte[]> bounds, Predicate<byte[]> others) {
+        this.others = others;
         this.includes = List.copyOf(includes);
         this.bounds = List.copyOf(bounds);
     }
@@ -53,7 +62,8 @@ final class IncludeFilter {
 
     /** Returns this filter restricted to the given paths; an empty list restricts nothing. */
     IncludeFilter restrictTo(List<String> paths) {
-        return new IncludeFilter(includes, paths.stream().map(RestoreFolderManager::utf8).toList());
+        return new IncludeFilter(
+                includes, paths.stream().map(RestoreFolderManager::utf8).toList(), others);
     }
 
     boolean isBounded() {
@@ -71,7 +81,7 @@ final class IncludeFilter {
 
     /** Whether the path is at or below an include path, which is then marked as found. */
     boolean includes(byte[] path) {
-        boolean included = includesEverything();
+        boolean included = includesEverything() || others.test(path);
         for (int i = 0; i < includes.size(); i++) {
             if (isAtOrBelow(path, includes.get(i)) && (isInBounds(path) || leadsToInclude(path))) {
                 foundIndexes.add(i);
@@ -96,6 +106,10 @@ final class IncludeFilter {
     /** Whether the path is an include path or a bound itself. */
     boolean isStart(byte[] path) {
         return isIncludePath(path) || bounds.stream().anyMatch(bound -> Arrays.equals(bound, path));
+    }
+
+    boolean isInIncludePath(byte[] path) {
+        return includes.stream().anyMatch(include -> isAtOrBelow(path, include));
     }
 
     boolean isIncludePath(byte[] path) {

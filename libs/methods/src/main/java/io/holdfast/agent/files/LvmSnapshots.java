@@ -112,7 +112,8 @@ public final class LvmSnapshots {
             DurableFile.syncParent(journalFolder.resolveSibling(""));
             DurableFile.write(journalFolder.resolve(prefix), new byte[0]);
         }
-        // A thin snapshot keeps its flag to skip activation, so that no boot mounts it by its origin's UUID.
+        // A thin snapshot keeps its flag to skip activation, so that no boot mounts it by its
+        // origin's UUID.
         run(
                 change("lvcreate")
                         .and("--snapshot", "--name", name)
@@ -123,7 +124,9 @@ public final class LvmSnapshots {
                 "LVM",
                 "took a snapshot of "
                         + next.origin()
-                        + (isThin ? " in its thin pool" : " with up to " + mib + " MiB for changes"));
+                        + (isThin
+                                ? " in its thin pool"
+                                : " with up to " + mib + " MiB for changes"));
         return Path.of("/dev", next.snapshot());
     }
 

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 
 /**
  * A point-in-time view of a source, assembled from snapshots. Thread-safe.
@@ -182,7 +183,7 @@ final class SnapshotView implements AutoCloseable {
     }
 
     /** Warns when the reader enters a non-empty, writable file system or subvolume that has no snapshot. */
-    void warnIfLive(FolderInProgress folder, byte[] path, JobMonitor monitor) {
+    void warnIfLive(FolderInProgress folder, byte[] path, boolean isSystem, JobMonitor monitor) {
         long device = folder.stat.device();
         if (this == NONE
                 || liveDeviceBySnapshot.containsKey(device)
@@ -190,7 +191,10 @@ final class SnapshotView implements AutoCloseable {
                 || folder.parent != null && folder.parent.stat.device() == device) {
             return;
         }
-        monitor.warning(
+        // Boot partitions are rarely on LVM, and change only in an upgrade.
+        boolean isExpected = isSystem && PathBytes.text(path).matches("boot(/efi)?|efi");
+        BiConsumer<byte[], String> report = isExpected ? monitor::info : monitor::warning;
+        report.accept(
                 path,
                 "is read as it is now, without a snapshot: "
                         + (jointsByPath.get(ByteBuffer.wrap(path)) instanceof Live(String reason)

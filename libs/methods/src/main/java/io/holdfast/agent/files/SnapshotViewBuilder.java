@@ -46,7 +46,11 @@ final class SnapshotViewBuilder {
     private int examinedCount;
 
     private SnapshotViewBuilder(
-            BackupJob.Spec spec, Path source, BtrfsSnapshotManager snapshots, LvmSnapshots volumes, JobMonitor monitor)
+            BackupJob.Spec spec,
+            Path source,
+            BtrfsSnapshotManager snapshots,
+            LvmSnapshots volumes,
+            JobMonitor monitor)
             throws IOException {
         this.spec = spec;
         this.snapshots = snapshots;
@@ -59,10 +63,14 @@ final class SnapshotViewBuilder {
         List<byte[]> several = spec.sources().stream().map(RestoreFolderManager::utf8).toList();
         byte[] file = oneFile ? PathBytes.name(source) : ROOT_PATH;
         this.sourcePaths = oneFile || several.isEmpty() ? List.of(file) : several;
-        this.sources = new IncludeFilter(oneFile ? sourcePaths : several);
+        this.sources =
+                new IncludeFilter(
+                        oneFile ? sourcePaths : several, LocalFileSystems.of(spec)::contains);
         this.view =
                 new SnapshotView(
-                        SymlinkPolicy.openReal(PathBytes.of(base), Posix.O_DIRECTORY), file, volumes::requireIntact);
+                        SymlinkPolicy.openReal(PathBytes.of(base), Posix.O_DIRECTORY),
+                        file,
+                        volumes::requireIntact);
     }
 
     /**
@@ -72,9 +80,14 @@ final class SnapshotViewBuilder {
      * @throws JobFailed if a source cannot be snapshotted
      */
     static SnapshotView build(
-            BackupJob.Spec spec, Path source, BtrfsSnapshotManager snapshots, LvmSnapshots volumes, JobMonitor monitor)
+            BackupJob.Spec spec,
+            Path source,
+            BtrfsSnapshotManager snapshots,
+            LvmSnapshots volumes,
+            JobMonitor monitor)
             throws IOException {
-        SnapshotViewBuilder builder = new SnapshotViewBuilder(spec, source, snapshots, volumes, monitor);
+        SnapshotViewBuilder builder =
+                new SnapshotViewBuilder(spec, source, snapshots, volumes, monitor);
         try {
             builder.build();
             return builder.view;
@@ -90,6 +103,9 @@ final class SnapshotViewBuilder {
         pendingPaths.add(ROOT_PATH);
         for (byte[] source : sourcePaths) {
             registerSource(source);
+        }
+        if (spec.isSystem()) {
+            registerSource(ROOT_PATH);
         }
         int from = PathBytes.of(base).length + (base.getParent() == null ? 0 : 1);
         for (Path point : mounts.mountPointsBelow(base)) {

@@ -320,6 +320,10 @@ final class TargetSync implements AutoCloseable {
             throws IOException {
         FileAttributes wanted = entry.attributes();
         SortedMap<String, byte[]> xattrs = scanner.xattrs(folderFd, at.name());
+        if (!wanted.xattrs().containsKey(FileScanner.SELINUX_LABEL)
+                && xattrs.containsKey(FileScanner.SELINUX_LABEL)) {
+            xattrs.remove(FileScanner.SELINUX_LABEL); // a new file would get one too
+        }
         return (stat.mode() & 07777) == wanted.mode()
                 && (!Posix.isRoot()
                         || (stat.uid() == owners.uid(wanted) && stat.gid() == owners.gid(wanted)))

@@ -141,6 +141,7 @@ final class RetentionGrouping {
         boolean takesAll =
                 rules.exclude().isEmpty()
                         && !rules.oneFileSystem()
+                        && !sources.contains(ClientResource.RESCUE_SOURCE)
                         && !rules.excludeCaches()
                         && rules.excludeLarger().isEmpty();
         return sources.contains(source)

@@ -185,6 +185,10 @@ public final class InPlaceRestores {
     }
 
     private static boolean isRestoredInPlace(String source, String root, Identifier output) {
+        if (!Source.isNamed(source)
+                && Source.place(output).startsWith(ClientResource.RESCUE_SOURCE)) {
+            return true;
+        }
         String from = join(root, output.param("from").orElse(""));
         String path = Source.path(source);
         List<String> includes = JobPlanner.includes(output);

@@ -96,7 +96,7 @@ public final class JobOrderFactory {
                         .setExcludeCaches(rules.excludeCaches())
                         .setExcludeLarger(rules.excludeLarger().orElse(0L))
                         .setShipWal(client.shipWal())
-.setSnapshot(rules.snapshot() || pair.input().has(Source.SNAP))
+                        .setSnapshot(rules.snapshot() || pair.input().has(Source.SNAP))
                         .setRunBefore(runsHooks ? rules.runBefore().orElse("") : "")
                         .setRunAfter(runsHooks ? rules.runAfter().orElse("") : "")
                         .setRunSeconds((int) rules.runLimit().toSeconds())
@@ -111,7 +111,12 @@ public final class JobOrderFactory {
                 .setNormalization(chunking.normalization());
         List<String> paths = NamedSourcePlanner.filePaths(pair.input());
         for (String pattern : rules.exclude()) {
-            anchorExclude(pair.input().location(), paths, pattern).forEach(backup::addExclude);
+            Stream.concat(
+                            anchorExclude(pair.input().location(), paths, pattern),
+                            Stream.of(pattern)
+                                    .filter(_ -> pair.input().has(Source.LOCAL_FILE_SYSTEMS)))
+                    .distinct()
+                    .forEach(backup::addExclude);
         }
         return JobOrder.newBuilder()
                 .setContext(context)

@@ -99,7 +99,12 @@ public final class JobPlanner {
     /** A backup of a client's own sources into a new piece. */
     public static Job backup(StateQueries queries, Client client, UUID job, UUID piece) {
         return backup(
-                queries, client, client.view().sourcePath(), client.view().parts(), job, piece);
+                queries,
+                client,
+                client.view().backupRoot(),
+                client.view().backupParts(),
+                job,
+                piece);
     }
 
     /** A backup of all of {@code source} into a new piece. */
@@ -122,6 +127,9 @@ public final class JobPlanner {
         }
         if (client.view().rules().oneFileSystem()) {
             read.add(new Positional("one-file-system"));
+        }
+        if (parts.contains(ClientResource.RESCUE_SOURCE)) {
+            read.add(new Positional(Source.LOCAL_FILE_SYSTEMS));
         }
         parts.forEach(part -> read.add(new KeyValue(Source.PARAM, part)));
         DeviceResource device = queries.device(client);
@@ -413,7 +421,7 @@ public final class JobPlanner {
 
     /** Whether a backup of this input includes all current sources of its client. */
     public static boolean coversAllSources(Identifier input, ClientResource client) {
-        if (input.params().isEmpty() && client.sources().equals(List.of(input.location()))) {
+        if (input.params().isEmpty() && client.allSources().equals(List.of(input.location()))) {
             return true; // fast path: the status checks every client
         }
         List<String> parts = Source.several(input);
@@ -421,7 +429,7 @@ public final class JobPlanner {
     }
 
     static boolean coversAllSources(List<String> sources, ClientResource client) {
-        return client.sources().stream()
+        return client.allSources().stream()
                 .allMatch(wanted ->
                         sources.stream().anyMatch(source -> ClientResource.isIn(wanted, source)));
     }

@@ -370,7 +370,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     String warningMessage(JobRecord job, ClientResource client) {
         String location = Source.place(JobPlanner.input(job));
         String sourceOption =
-                location.equals(client.sourcePath()) ? "" : " --source " + shellQuote(location);
+                location.equals(client.backupRoot()) ? "" : " --source " + shellQuote(location);
         String acceptCommand = "holdfast backup %s --full".formatted(client.name() + sourceOption);
         return switch (kind) {
             case GONE -> {

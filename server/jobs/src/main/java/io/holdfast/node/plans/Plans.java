@@ -35,7 +35,10 @@ public final class Plans {
                 queries.clients().stream()
                         .map(Client::view)
                         .filter(client ->
-                                client.critical() && !client.retired() && !client.isDevice())
+                                client.critical()
+                                        && !client.retired()
+                                        && !client.isDevice()
+                                        && !client.separateSources().isEmpty())
                         .map(client -> new PlanStep.Member(client.name(), Optional.empty()))
                         .toList();
         if (!critical.isEmpty()
@@ -87,7 +90,9 @@ public final class Plans {
                                 .formatted(step.name(), member),
                         client.view().isDevice()
                                 ? "For devices, see: holdfast group restore --help"
-                                : "Name one of: " + String.join(", ", all));
+                                : all.isEmpty()
+                                        ? "For a whole system, see: holdfast rescue --help"
+                                        : "Name one of: " + String.join(", ", all));
             }
             sources.computeIfAbsent(client, _ -> new ArrayList<>()).addAll(named);
         }

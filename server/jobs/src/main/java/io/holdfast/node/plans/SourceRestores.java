@@ -45,7 +45,7 @@ final class SourceRestores {
 
     /** The sources that a plan or a warm stand-in restores one by one: none lies in another. */
     static List<String> sourcesOf(ClientResource client) {
-        return client.parts().isEmpty() ? List.of(client.sourcePath()) : client.parts();
+        return client.separateSources();
     }
 
     private static Optional<SourceKind> kindOf(String source) {

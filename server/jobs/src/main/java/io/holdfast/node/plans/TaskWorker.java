@@ -496,14 +496,14 @@ final class TaskWorker {
     private void openBackup(Client client) {
         StateQueries queries = queries();
         UUID piece = JobPlanner.pieceIdFor(id);
-        List<String> parts = new ArrayList<>(client.view().parts());
+        List<String> parts = new ArrayList<>(client.view().backupParts());
         if (task.kind() == Kind.LAST_BACKUP) {
             parts.removeAll(client.view().walSources().stream().map(WalSource::baseOf).toList());
         }
         Job job =
                 task.subject().isEmpty()
                         ? JobPlanner.backup(
-                                queries, client, client.view().sourcePath(), parts, id, piece)
+                                queries, client, client.view().backupRoot(), parts, id, piece)
                         : JobPlanner.backup(queries, client, task.subject(), id, piece);
         context.openBackup()
                 .accept(

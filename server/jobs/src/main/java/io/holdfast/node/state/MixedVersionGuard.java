@@ -5,6 +5,7 @@ import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.AlertTimes;
+import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.DomainKeyResource;
@@ -39,7 +40,9 @@ public final class MixedVersionGuard {
                     new Feature(V0_4, Resource.Type.PLAN, _ -> true),
                     new Feature(V0_4, Resource.Type.PLAN_RUN, _ -> true),
                     new Feature(
-                            V0_4, Resource.Type.CLIENT, anyField(List.of(ClientResource.WARM_KEY))),
+                            V0_4,
+                            Resource.Type.CLIENT,
+                            anyField(List.of(ClientResource.WARM_KEY, BackupRules.SYSTEM_KEY))),
                     new Feature(V0_3, Resource.Type.LINK, _ -> true),
                     // A node of 0.2 cannot read the policy.
                     new Feature(
