@@ -68,6 +68,26 @@
     <finalName>${project.artifactId}</finalName>
     <plugins>
       <plugin>
+        <!-- Names the commit of the jars in dist, for ./holdfast. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <version>3.6.2</version>
+        <executions>
+          <execution>
+            <id>stamp</id>
+            <phase>package</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <executable>sh</executable>
+              <arguments>
+                <argument>${holdfast.sources}/ops/packaging/stamp</argument>
+                <argument>${project.build.directory}/dist/build.options</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- What ./holdfast puts on the class path beside this module's own jar. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

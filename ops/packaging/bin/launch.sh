@@ -35,7 +35,7 @@ launch() {
     # No machine code in a cache: it would be that of the processor that made the package.
     # Native libraries lie unpacked: /tmp may be noexec.
     # shellcheck disable=SC2086 # several options in one variable
-    exec "$home/runtime/bin/java" -Xlog:disable "@$home/lib/$kind.options" "-Dholdfast.home=$home" \
+    exec "$home/runtime/bin/java" -Xlog:disable "@$home/lib/$kind.options" "@$home/lib/build.options" "-Dholdfast.home=$home" \
         -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching ${cache:+"-XX:AOTCache=$cache"} \
         "-Djava.library.path=$home/lib/native" "-Dorg.sqlite.lib.path=$home/lib/native" \
         $scaled ${HOLDFAST_JAVA_OPTS:-} -cp "$classpath${more:+:$more}" "$@"

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.agent.config.AgentConfig;
 import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.agent.service.TestKeys;
+import io.holdfast.common.BuildInfo;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Release;
 import io.holdfast.transport.auth.CertificateAuthority;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
@@ -159,10 +161,23 @@ class AgentMainTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"--version", "--version --verbose", "--verbose --version"})
+    void onlyTheVerboseVersionNamesTheBuild(String words) {
+        ByteArrayOutputStream said = new ByteArrayOutputStream();
+        PrintStream stream = new PrintStream(said, true, StandardCharsets.UTF_8);
+        assertThat(AgentMain.run(words.split(" "), stream, stream)).isZero();
+        List<String> lines = said.toString(StandardCharsets.UTF_8).lines().toList();
+        assertThat(lines.getFirst()).isEqualTo("holdfast-agent " + Release.CURRENT);
+        assertThat(lines.subList(1, lines.size()))
+                .isEqualTo(words.contains("--verbose") ? BuildInfo.current().lines() : List.of());
+    }
+
+    @ParameterizedTest
     @ValueSource(
             strings = {
                 "",
                 "--version",
+                "--version --verbose",
                 "--config agent.json",
                 "join",
                 "join --json",

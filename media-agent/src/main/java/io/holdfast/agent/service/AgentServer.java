@@ -6,6 +6,7 @@ import io.holdfast.agent.join.AgentJoinCommand;
 import io.holdfast.agent.push.PushedAgentLauncher;
 import io.holdfast.agent.settings.DeviceSettingsService;
 import io.holdfast.common.BindAddressChooser;
+import io.holdfast.common.BuildInfo;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.common.SecurityAlarmSink;
@@ -36,6 +37,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Parses the agent's command line, wires its services, and runs them. */
@@ -46,8 +48,10 @@ public final class AgentServer implements AgentMain.Program {
             Runs a media agent until it is told to stop (SIGTERM).
             A new one gets its FILE and its keys by: holdfast-agent join --help Example of FILE:
               {"listen": "127.0.0.1:3456", "dataDir": "data", "identityDir": "identity"}
+            To see the version and the build: holdfast-agent --version --verbose
             """;
     private static final String VERSION = Release.CURRENT.toString();
+    private static final String VERBOSE = "--verbose";
 
     @Override
     public int run(String[] args, PrintStream out, PrintStream err) {
@@ -58,8 +62,11 @@ public final class AgentServer implements AgentMain.Program {
             out.print(USAGE);
             return 0;
         }
-        if (args.length == 1 && args[0].equals("--version")) {
+        if (Stream.of(args).filter(a -> !a.equals(VERBOSE)).toList().equals(List.of("--version"))) {
             out.println("holdfast-agent " + VERSION);
+            if (List.of(args).contains(VERBOSE)) {
+                BuildInfo.current().lines().forEach(out::println);
+            }
             return 0;
         }
         if (args.length != 2 || !args[0].equals("--config")) {
