@@ -1,5 +1,6 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.common.BuildInfo;
 import io.holdfast.common.Uuids;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.cli.access.ApprovalCommand;
@@ -196,7 +197,7 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
 
     @Option(
             names = {"-V", "--version"},
-            description = "Show the version of this program.")
+            description = "Show the version of this program; with --verbose, its build.")
     private boolean showVersion;
 
     private final Supplier<Optional<Terminal>> terminal;
@@ -215,6 +216,9 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
     public void run() {
         if (showVersion) {
             spec.commandLine().getOut().println("holdfast " + Release.CURRENT);
+            if (Verbose.isOn()) {
+                BuildInfo.current().lines().forEach(spec.commandLine().getOut()::println);
+            }
             return;
         }
         throw new CommandLine.ParameterException(spec.commandLine(), "Missing command.");

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.holdfast.common.BuildInfo;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.config.NodeConfig;
+import io.holdfast.standard.Release;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -43,6 +45,14 @@ class OfflineCommandTest {
             assertThat(r.out()).as(command).contains("Example: holdfast " + command);
             assertThat(r.err()).as(command).isEmpty();
         }
+    }
+
+    @Test
+    void onlyTheVerboseVersionNamesTheBuild() {
+        String version = "holdfast " + Release.CURRENT + "\n";
+        assertThat(holdfast("--version").out()).isEqualTo(version);
+        assertThat(holdfast("--version", "--verbose").out())
+                .isEqualTo(version + String.join("\n", BuildInfo.current().lines()) + "\n");
     }
 
     @Test
