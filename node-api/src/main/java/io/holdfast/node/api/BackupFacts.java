@@ -111,10 +111,23 @@ public record BackupFacts(
         return fields.getOrDefault(UNCONFIRMED, "").lines().toList();
     }
 
+    /** The unconfirmed sources that count for a path. A system's backup has nested sources, and the inner one decides. */
+    public List<String> unconfirmedFor(String path) {
+        return unconfirmed().stream()
+                .filter(outer ->
+                        sources().stream()
+                                .noneMatch(inner ->
+                                        !inner.equals(outer)
+                                                && ClientResource.isIn(inner, outer)
+                                                && ClientResource.isIn(path, inner)))
+                .toList();
+    }
+
     /** Whether this backup covers the path, so that its absence means that it was deleted. */
     public boolean showsDeletionOf(String path) {
         Predicate<String> covers = source -> ClientResource.isIn(path, Source.path(source));
-        return sources().stream().anyMatch(covers) && unconfirmed().stream().noneMatch(covers);
+        return sources().stream().anyMatch(covers)
+                && unconfirmedFor(path).stream().noneMatch(covers);
     }
 
     /** The site of the machine that was backed up: DR for a stand-in. Empty if the row does not say. */

@@ -136,18 +136,9 @@ public final class BackupQuery {
                 && containing(backup.dataPiece()).allows(backup);
     }
 
-    /** Whether any of the backup's unconfirmed sources overlaps the requested path. Of nested sources, the inner one decides. */
+    /** Whether any of the backup's unconfirmed sources overlaps the requested path. */
     public boolean isUnconfirmed(BackupFacts backup) {
-        return backup.unconfirmed().stream()
-                .anyMatch(outer -> overlaps(outer) && !hasInnerSource(backup, outer));
-    }
-
-    private boolean hasInnerSource(BackupFacts backup, String outer) {
-        return backup.sources().stream()
-                .anyMatch(inner ->
-                        !inner.equals(outer)
-                                && ClientResource.isIn(inner, outer)
-                                && ClientResource.isIn(requestedPath, inner));
+        return backup.unconfirmedFor(requestedPath).stream().anyMatch(this::overlaps);
     }
 
     /** Whether the source overlaps the requested path. A file source, even {@code /}, never contains a named source. */

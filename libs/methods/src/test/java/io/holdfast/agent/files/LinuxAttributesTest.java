@@ -192,6 +192,25 @@ class LinuxAttributesTest {
     }
 
     @Test
+    void selinuxLabelsComeBack() throws Exception {
+        assumeTrue(TestTree.isRoot(), "only root sets labels without SELinux");
+        TestTree.sh(source, "mkdir www; echo x >www/index; ln -s index www/link");
+        List<String> names = List.of("www", "www/index", "www/link");
+        for (String name : names) {
+            set(
+                    source.resolve(name),
+                    "security.selinux",
+                    RestoreFolderManager.utf8("system_u:object_r:httpd_sys_content_t:s0\0"));
+        }
+        roundTrip();
+        for (String name : names) {
+            assertThat(xattrs(target.resolve(name)))
+                    .contains("security.selinux")
+                    .isEqualTo(xattrs(source.resolve(name)));
+        }
+    }
+
+    @Test
     void holesAreNotReadAndComeBack() throws Exception {
         Path image = source.resolve("image");
         try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {

@@ -56,7 +56,7 @@ public final class MachineHealthChecks {
         MachinesInService machines = MachinesInService.of(state, client.id());
         return machines
                 .unconfirmedSources(
-                        client.view().sources(),
+                        client.view().allSources(),
                         MachinesInService.addressedMachine(client.view(), state.epoch().site()),
                         Long.MAX_VALUE)
                 .stream()

@@ -71,7 +71,7 @@ final class ConfirmedBackups {
                 String part = ClientResource.isIn(source, stored) ? source : stored;
                 if (!ClientResource.isIn(part, source)
                         || isInAny(part, complete)
-                        || isInAny(part, facts.unconfirmed())
+                        || isInAny(part, facts.unconfirmedFor(part))
                         || !BackupQuery.UNDATED.containing(part).matches(facts)) {
                     continue;
                 }

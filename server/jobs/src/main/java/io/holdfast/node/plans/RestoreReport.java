@@ -1,5 +1,6 @@
 package io.holdfast.node.plans;
 
+import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
@@ -102,7 +103,10 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
                 .filter(row ->
                         row.backupTimeMicros() >= RecoveryPoint.microsOf(chosen)
                                 && row.backupTimeMicros() <= until)
-                .filter(row -> BackupFactsReader.of(state, row).unconfirmed().isEmpty())
+                .filter(row ->
+                        !BackupQuery.UNDATED
+                                .containing(task.subject())
+                                .isUnconfirmed(BackupFactsReader.of(state, row)))
                 .anyMatch(row ->
                         new RecoveryPoint(task.subject(), row, Optional.empty()).isIncomplete());
     }

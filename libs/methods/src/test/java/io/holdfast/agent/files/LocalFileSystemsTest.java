@@ -1,0 +1,63 @@
+package io.holdfast.agent.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class LocalFileSystemsTest {
+    private static final LocalFileSystems LOCAL =
+            LocalFileSystems.of(
+                    MountTable.parse(
+                            """
+                            20 1 253:0 / / rw shared:1 - ext4 /dev/mapper/vg-root rw
+                            21 20 0:20 / /run rw - tmpfs tmpfs rw
+                            22 20 253:1 / /srv rw - xfs /dev/mapper/vg-srv rw
+                            23 20 253:1 /www /var/my\\040www rw - xfs /dev/mapper/vg-srv rw
+                            24 20 253:0 /usr /usr ro - ext4 /dev/mapper/vg-root rw
+                            25 20 0:30 / /mnt/nfs rw - nfs4 files:/export rw
+                            26 20 7:0 / /snap/core ro - squashfs /dev/loop0 ro
+                            27 20 0:31 / /pool rw - btrfs /dev/sdb rw
+                            28 20 0:31 /@home /home rw - btrfs /dev/sdb rw
+                            29 21 0:4 net:[4026532] /run/netns/a rw - nsfs nsfs rw
+                            30 20 0:32 / /tank rw - zfs tank rw
+                            """));
+
+    private static byte[] path(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "run, tmpfs is mounted",
+        "mnt/nfs, nfs4 is mounted",
+        "snap/core, squashfs is mounted",
+        "var/my www, bind mount of /srv/www"
+    })
+    void otherMountsAreKeptAsEmptyFolders(String point, String reason) {
+        assertThat(LOCAL.skipReason(path(point))).contains(reason);
+        assertThat(LOCAL.contains(path(point))).isTrue();
+        assertThat(LOCAL.contains(path(point + "/file"))).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"srv", "usr", "pool", "home", "tank", "running", "mnt"})
+    void localDisksAreRead(String folder) {
+        assertThat(LOCAL.skipReason(path(folder))).isEmpty();
+        assertThat(LOCAL.contains(path(folder + "/file"))).isTrue();
+    }
+
+    @Test
+    void aSourceOnAShareIsReadWithoutItsNeighbours() {
+        IncludeFilter filter = new IncludeFilter(List.of(path("mnt/nfs/mine")), LOCAL::contains);
+
+        assertThat(filter.includes(path("etc/fstab"))).isTrue();
+        assertThat(filter.includes(path("mnt/nfs/theirs"))).isFalse();
+        assertThat(filter.notFound()).hasSize(1);
+        assertThat(filter.includes(path("mnt/nfs/mine/file"))).isTrue();
+        assertThat(filter.notFound()).isEmpty();
+    }
+}
