@@ -114,6 +114,7 @@
     <!-- ops/nightly gives each check a folder of its own. -->
     <surefire.reports>${project.build.directory}/surefire-reports</surefire.reports>
     <failsafe.reports>${project.build.directory}/failsafe-reports</failsafe.reports>
+    <sbom.folder>${project.build.directory}</sbom.folder>
     <!-- The root of the checkout, which Maven knows by the folder .mvn. -->
     <holdfast.sources>${maven.multiModuleProjectDirectory}</holdfast.sources>
   </properties>
@@ -440,6 +441,20 @@
               </configuration>
             </execution>
           </executions>
+        </plugin>
+        <plugin>
+          <!-- In no phase: ops/package runs it, and ops/packaging/sbom selects from its list. -->
+          <groupId>org.cyclonedx</groupId>
+          <artifactId>cyclonedx-maven-plugin</artifactId>
+          <version>2.9.1</version>
+          <configuration>
+            <schemaVersion>1.6</schemaVersion>
+            <outputFormat>json</outputFormat>
+            <outputDirectory>${sbom.folder}</outputDirectory>
+            <outputReactorProjects>false</outputReactorProjects>
+            <includeLicenseText>true</includeLicenseText>
+            <skipNotDeployed>false</skipNotDeployed>
+          </configuration>
         </plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
