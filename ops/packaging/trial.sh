@@ -46,20 +46,22 @@ package_if_stale() {
     "$root/holdfast" --version >/dev/null # builds what is missing
     if [[ ! -f $packages/SHA256SUMS || ! -f $packages/holdfast/lib/server.aot ||
         -n $(find "$root"/{,libs/,server/}*/src/main "$root/ops" -newer "$packages/SHA256SUMS" -print -quit) ]]; then
-        # shellcheck disable=SC2016 # of the inner shell
-        unshare --net sh -c 'ip link set lo up && exec "$0"' "$root/ops/package"
+        "$root/ops/package"
     fi
 }
 
-# The least of Debian 12 that boots, in $bare: no Java. Made once.
-make_bare_root() { locked bare-debian bootstrap_if_missing; }
+# make_bare_root [PACKAGE]: the least of Debian 12 that boots, in $bare: no Java. Made once.
+make_bare_root() {
+    bare+=${1:+-$1}
+    locked "${bare##*/}" bootstrap_if_missing "$@"
+}
 bootstrap_if_missing() {
     [[ ! -d $bare ]] || return 0
     needs debootstrap debootstrap
     say "debootstrap"
     rm -rf --one-file-system "$bare.new"
     mkdir -p "$bare.new"
-    unshare --mount debootstrap --variant=minbase --include=systemd,curl,sqlite3 bookworm "$bare.new" >"$bare.log" 2>&1 ||
+    unshare --mount debootstrap --variant=minbase "--include=systemd,curl,sqlite3${1:+,$1}" bookworm "$bare.new" >"$bare.log" 2>&1 ||
         die "debootstrap: $(tail -5 "$bare.log")"
     rm "$bare.new"/var/cache/apt/archives/*.deb
     mv "$bare.new" "$bare"
