@@ -10,6 +10,7 @@ import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.util.List;
@@ -87,8 +88,15 @@ public final class MachineHealthChecks {
                                                         .machineName(),
                                                 AgentReportTruncator.truncateLine(
                                                         String.join(", ", sources)),
-                                                restoreAdvice(name, sources.getFirst())),
+                                                restoreAdvice(client.view(), sources.getFirst())),
                                 "holdfast client confirm " + name));
+    }
+
+    private static String restoreAdvice(ClientResource client, String source) {
+        return client.rules().system()
+                        && List.of("/", ClientResource.RESCUE_SOURCE).contains(source)
+                ? "(holdfast rescue %s)".formatted(TerminalEscaper.shellQuote(client.name()))
+                : restoreAdvice(client.name(), source);
     }
 
     /** Names the restore that puts a machine into service for a source. */
