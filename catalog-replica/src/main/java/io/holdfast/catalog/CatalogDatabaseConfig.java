@@ -55,8 +55,9 @@ public record CatalogDatabaseConfig(
         return Path.of(jdbcUrl.substring(SQLITE_PREFIX.length()));
     }
 
+    /** Omits the URL's parameters, which can hold the password of a key store. */
     @Override
     public String toString() {
-        return "catalog database " + jdbcUrl + (user.isEmpty() ? "" : " as " + user);
+        return "catalog database " + jdbcUrl.split("\\?", 2)[0] + (user.isEmpty() ? "" : " as " + user);
     }
 }

@@ -89,6 +89,12 @@ final class SqliteCatalogTest extends CatalogContractTest {
     }
 
     @Test
+    void aDatabaseIsNamedWithoutTheParametersOfItsUrl() {
+        assertThat(CatalogDatabaseConfig.of("jdbc:mariadb://db/rows?keyStorePassword=x", "ada", "y"))
+                .hasToString("catalog database jdbc:mariadb://db/rows as ada");
+    }
+
+    @Test
     void damageFoundLaterIsReported() throws Exception {
         CatalogDatabaseConfig config = config(10);
         try (CatalogDatabase catalog = CatalogDatabase.open(config)) {
