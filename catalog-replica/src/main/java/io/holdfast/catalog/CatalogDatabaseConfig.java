@@ -58,6 +58,8 @@ public record CatalogDatabaseConfig(
     /** Omits the URL's parameters, which can hold the password of a key store. */
     @Override
     public String toString() {
-        return "catalog database " + jdbcUrl.split("\\?", 2)[0] + (user.isEmpty() ? "" : " as " + user);
+        return "catalog database "
+                + jdbcUrl.split("\\?", 2)[0]
+                + (user.isEmpty() ? "" : " as " + user);
     }
 }

@@ -90,7 +90,9 @@ final class SqliteCatalogTest extends CatalogContractTest {
 
     @Test
     void aDatabaseIsNamedWithoutTheParametersOfItsUrl() {
-        assertThat(CatalogDatabaseConfig.of("jdbc:mariadb://db/rows?keyStorePassword=x", "ada", "y"))
+        assertThat(
+                        CatalogDatabaseConfig.of(
+                                "jdbc:mariadb://db/rows?keyStorePassword=x", "ada", "y"))
                 .hasToString("catalog database jdbc:mariadb://db/rows as ada");
     }
 

@@ -132,46 +132,7 @@ class CatalogsIT {
 
     /** Node l2 is down: its catalog moves into MariaDB, as the page about that says. */
     private void onMariaDb() throws Exception {
-        Path data = folder.resolve("mariadb");
-        Path init =
-                Files.writeString(
-                        folder.resolve("init.sql"),
-                        """
-                        CREATE DATABASE holdfast;
-                        CREATE USER holdfast IDENTIFIED BY 'secret';
-                        GRANT ALL ON holdfast.* TO holdfast;
-                        """);
-        String user = "--user=" + System.getProperty("user.name");
-        Process install =
-                processes
-                        .start(
-                                "mariadb-install",
-                                List.of(
-                                        "mariadb-install-db",
-                                        "--no-defaults",
-                                        "--datadir=" + data,
-                                        user,
-                                        "--skip-test-db"),
-                                folder)
-                        .process();
-        assertThat(install.waitFor()).as("%s", processes.logTail("mariadb-install", 20)).isZero();
-        processes.start(
-                "mariadb",
-                List.of(
-                        "/usr/sbin/mariadbd",
-                        "--no-defaults",
-                        "--datadir=" + data,
-                        user,
-                        "--bind-address=" + SE_HOST,
-                        "--port=13306",
-                        "--socket=s.sock",
-                        "--skip-name-resolve",
-                        "--init-file=" + init,
-                        "--innodb-buffer-pool-size=32M"),
-                folder);
-        await(() ->
-                processes.logTail("mariadb", 20).stream()
-                        .anyMatch(line -> line.contains("ready for connections")));
+        String url = CatalogMariaDb.start(processes, folder, SE_HOST, "secret");
         Path password = Files.writeString(folder.resolve("password"), "secret\n");
         Files.setPosixFilePermissions(password, PosixFilePermissions.fromString("rw-------"));
         Path config = new ProgramCommandLines(folder.resolve("cluster")).serverConfig("l2");
@@ -187,7 +148,7 @@ class CatalogsIT {
                                 "--config",
                                 config.toString(),
                                 "--to",
-                                "jdbc:mariadb://" + SE_HOST + ":13306/holdfast",
+                                url,
                                 "--password-file",
                                 password.toString());
         assertThat(exit).as("%s", said).isZero();

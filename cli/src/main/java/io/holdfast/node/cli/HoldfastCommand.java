@@ -55,6 +55,7 @@ import io.holdfast.node.cli.monitoring.AlertCommand;
 import io.holdfast.node.cli.monitoring.HistoryCommand;
 import io.holdfast.node.cli.monitoring.ReportCommand;
 import io.holdfast.node.cli.monitoring.StatusCommand;
+import io.holdfast.node.cli.monitoring.SupportBundleCommand;
 import io.holdfast.node.cli.resources.ApplyCommand;
 import io.holdfast.node.cli.resources.ExportCommand;
 import io.holdfast.node.cli.resources.ResourceCommandFactory;
@@ -159,6 +160,7 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
                     DiffCommand.class,
                     MountCommand.class,
                     StatusCommand.class,
+                    SupportBundleCommand.class,
                     FailoverCommand.class,
                     SwitchoverCommand.class,
                     AutoFailoverCommand.class,

@@ -73,6 +73,8 @@ public final class CallPolicies {
                 unaudited("outlook", LOCAL, clusterWide(VIEW)),
                 audited("testAlert", BY_SERVICE, clusterWide(MAINTAIN)).when(Audit.AT_FIRST_NODE),
                 unaudited("storeForecasts", LOCAL, clusterWide(VIEW)),
+                // A log names every client's files, and people.
+                audited("diagnostics", LOCAL, ADMIN).as("read diagnostics"),
 
                 // Totals cannot be filtered afterwards, so these services count only the caller's
                 // clients.

@@ -1,5 +1,7 @@
 package io.holdfast.node.server;
 
+import io.holdfast.node.service.status.DiagnosticsService;
+import io.holdfast.node.service.status.RecentLog;
 import io.holdfast.node.access.ApprovalClusterAccess;
 import io.holdfast.node.access.ApprovalGate;
 import io.holdfast.node.access.Authorizer;
@@ -60,7 +62,8 @@ final class ApiWiring {
             JobWiring jobs,
             SiteWiring site,
             ServiceWiring services,
-            NodeParts.Late<NodeApi> wholeApi)
+            NodeParts.Late<NodeApi> wholeApi,
+            RecentLog recentLog)
             throws IOException {
         NodeConfig config = core.config;
         RaftClusterStateStore stateStore = core.stateStore;
@@ -156,6 +159,7 @@ final class ApiWiring {
                         jobs.protectionRecorder,
                         clock));
         apis.add(jobs.methodPush);
+        apis.add(new DiagnosticsService(config, recentLog, clock));
 
         var monitoring = new MonitoringService(router, status, services.metrics, services.alerts);
         apis.add(monitoring);

@@ -4,6 +4,7 @@ import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.service.status.RecentLog;
 import io.holdfast.node.state.Timing;
 import io.holdfast.transport.tls.RevocationList;
 import java.io.IOException;
@@ -32,10 +33,16 @@ public final class NodeServer implements AutoCloseable {
      */
     public static NodeServer start(NodeConfig config, Timing timing, Consumer<String> onFatal)
             throws IOException, ConfigException {
+        return start(config, timing, onFatal, new RecentLog(config.data()));
+    }
+
+    static NodeServer start(
+            NodeConfig config, Timing timing, Consumer<String> onFatal, RecentLog recentLog)
+            throws IOException, ConfigException {
         NodeParts parts = new NodeParts(config.node());
         try {
             CoreWiring core = new CoreWiring(parts, config, timing, onFatal);
-            wire(parts, core, onFatal);
+            wire(parts, core, onFatal, recentLog);
             return new NodeServer(parts, core);
         } catch (IOException | ConfigException | RuntimeException e) {
             parts.close();
@@ -43,7 +50,8 @@ public final class NodeServer implements AutoCloseable {
         }
     }
 
-    private static void wire(NodeParts parts, CoreWiring core, Consumer<String> onFatal)
+    private static void wire(
+            NodeParts parts, CoreWiring core, Consumer<String> onFatal, RecentLog recentLog)
             throws IOException, ConfigException {
         var lateServices = parts.lateReference(ServiceWiring.class);
         var wholeApi = parts.lateReference(NodeApi.class);
@@ -55,7 +63,7 @@ public final class NodeServer implements AutoCloseable {
         SiteWiring site = new SiteWiring(parts, core, jobs, lateServices);
         ServiceWiring services = new ServiceWiring(parts, core, storage, jobs, site, wholeApi);
         lateServices.bind(services);
-        ApiWiring api = new ApiWiring(parts, core, jobs, site, services, wholeApi);
+        ApiWiring api = new ApiWiring(parts, core, jobs, site, services, wholeApi, recentLog);
         parts.requireBound(); // once it has joined, this node may lead and call any of them
 
         core.backoff.recordActivity(); // time spent opening a large store does not count as idle

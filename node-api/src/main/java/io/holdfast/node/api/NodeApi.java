@@ -18,6 +18,7 @@ public interface NodeApi
                 BrowseApi,
                 ImportApi,
                 CatalogApi,
+                DiagnosticsApi,
                 DisasterApi,
                 FindApi,
                 GroupRestoreApi,

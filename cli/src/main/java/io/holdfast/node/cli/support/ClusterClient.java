@@ -304,17 +304,21 @@ public final class ClusterClient implements AutoCloseable {
             List<OperatorContext.Node> nodes, List<NodeHealth> seen) {
         return nodes.stream()
                 .filter(n -> seen.stream().noneMatch(s -> s.node().equals(n)))
-                .map(n -> new NodeHealth(n, client(n).api(), null, true))
+                .map(n -> new NodeHealth(n, apiAt(n.rest()), null, true))
                 .toList();
     }
 
-    private RestClient client(OperatorContext.Node node) {
-        return RestClient.of(httpClient, new TlsIdentity(tls), node.rest())
-                .reading(maxResponseBytes);
+    /** Returns the API of one node, which need not be in the context. It may be called from any thread. */
+    public NodeApi apiAt(Endpoint rest) {
+        return client(rest).api();
+    }
+
+    private RestClient client(Endpoint rest) {
+        return RestClient.of(httpClient, new TlsIdentity(tls), rest).reading(maxResponseBytes);
     }
 
     private NodeHealth fetchHealth(OperatorContext.Node node) {
-        RestClient client = client(node);
+        RestClient client = client(node.rest());
         NodeApi api = client.api();
         while (true) {
             try {
