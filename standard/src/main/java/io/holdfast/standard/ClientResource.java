@@ -329,7 +329,8 @@ public record ClientResource(
 
     /** Returns the common parent folder of all sources, or the source itself if there is only one. */
     public String sourcePath() {
-        if (sources.size() > 1 && sources.stream().anyMatch(Source::isNamed)) {
+        if ((sources.size() > 1 && sources.stream().anyMatch(Source::isNamed))
+                || SourcePattern.isPattern(sources.getFirst())) {
             return "/";
         }
         String common = sources.getFirst();

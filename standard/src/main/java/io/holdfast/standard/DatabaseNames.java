@@ -1,6 +1,7 @@
 package io.holdfast.standard;
 
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -43,6 +44,9 @@ public final class DatabaseNames {
                         && source.params().stream()
                                 .anyMatch(Identifier.Param.Positional.class::isInstance);
         return correction(source.method(), source.what())
+                .or(() ->
+                        SourcePattern.in(List.of(source.toString()))
+                                .flatMap(SourcePattern::correction))
                 .or(() ->
                         adviceUnless(
                                 !hasPositional,
