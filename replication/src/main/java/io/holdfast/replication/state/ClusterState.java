@@ -508,6 +508,7 @@ public final class ClusterState {
                             StateCommand.PutResource _,
                             StateCommand.DeleteResource _,
                             StateCommand.JobOpened _,
+                            StateCommand.JobAmended _,
                             StateCommand.JobEnded _,
                             StateCommand.ProtectedMark _,
                             StateCommand.PieceRecovered _,

@@ -46,6 +46,8 @@ final class CommandEntryCodec {
                             .setClient(uuid(c.client()))
                             .setLevel(c.level())
                             .setContinues(optionalUuid(c.continues()));
+            case StateCommand.JobAmended c ->
+                    b.getJobAmendedBuilder().setJob(StateValueCodec.job(c.job()));
             case StateCommand.JobEnded c -> {
                 var end =
                         b.getJobEndedBuilder()
@@ -240,6 +242,8 @@ final class CommandEntryCodec {
                             uuid(e.getJobOpened().getClient()),
                             e.getJobOpened().getLevel(),
                             optionalUuid(e.getJobOpened().getContinues()));
+            case JOB_AMENDED ->
+                    new StateCommand.JobAmended(StateValueCodec.job(e.getJobAmended().getJob()));
             case JOB_ENDED -> {
                 var c = e.getJobEnded();
                 yield new StateCommand.JobEnded(

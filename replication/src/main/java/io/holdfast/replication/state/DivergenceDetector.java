@@ -239,6 +239,7 @@ public final class DivergenceDetector {
                     changes.computeIfAbsent(c.id(), _ -> new ArrayList<>())
                             .add(new DivergentResource.Change(index, time, true));
             case StateCommand.JobOpened c -> jobs.add(c.job().id());
+            case StateCommand.JobAmended c -> jobs.add(c.job().id());
             case StateCommand.JobEnded c -> jobs.add(c.job());
             case StateCommand.PieceRecovered c -> jobs.add(c.job().id());
             case StateCommand.PutMbr c ->

@@ -182,27 +182,35 @@ public record JobRecord(
                 continuedBy);
     }
 
+    JobRecord withJob(Job amended) {
+        return copy(amended, protectedMicros, recovered, expiredMicros, continuedBy);
+    }
+
     JobRecord withSuccessor(UUID successor) {
-        return copy(protectedMicros, recovered, expiredMicros, Optional.of(successor));
+        return copy(job, protectedMicros, recovered, expiredMicros, Optional.of(successor));
     }
 
     JobRecord withProtectedTime(long micros) {
-        return copy(micros, recovered, expiredMicros, continuedBy);
+        return copy(job, micros, recovered, expiredMicros, continuedBy);
     }
 
     JobRecord asRecovered() {
-        return copy(0, true, 0, continuedBy);
+        return copy(job, 0, true, 0, continuedBy);
     }
 
     JobRecord withExpiredTime(long micros) {
-        return copy(protectedMicros, recovered, micros, continuedBy);
+        return copy(job, protectedMicros, recovered, micros, continuedBy);
     }
 
-    /** Returns a copy with new values for the fields that can change after the job has ended. */
+    /** Returns a copy with new values for the fields that can change apart from the job's end. */
     private JobRecord copy(
-            long protectedAt, boolean hasRecovered, long expiredAt, Optional<UUID> successor) {
+            Job identifiers,
+            long protectedAt,
+            boolean hasRecovered,
+            long expiredAt,
+            Optional<UUID> successor) {
         return new JobRecord(
-                job,
+                identifiers,
                 kind,
                 client,
                 level,

@@ -217,6 +217,18 @@ final class JobSection extends ClusterStateSection {
                 "Only a backup that is CHECKPOINTED is gone on with, once.");
     }
 
+    /** Does nothing to a job that has ended meanwhile. */
+    CommandReply amendJob(StateCommand.JobAmended command) {
+        Optional<JobRecord> job = byId.get(command.job().id());
+        if (job.isEmpty()) {
+            return refuseUnknownJob(command.job().id());
+        }
+        if (job.get().state() == JobState.OPEN) {
+            store(job.get().withJob(command.job()));
+        }
+        return new Done(0);
+    }
+
     CommandReply endJob(StateCommand.JobEnded command, long nowMicros) {
         Optional<JobRecord> job = byId.get(command.job());
         if (job.isEmpty()) {

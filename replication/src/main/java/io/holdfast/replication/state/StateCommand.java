@@ -58,6 +58,9 @@ public sealed interface StateCommand {
         }
     }
 
+    /** An open job gets other identifiers, before its order is sent. */
+    record JobAmended(Job job) implements StateCommand {}
+
     /** A job has ended. Repeating it with the same state is harmless. See {@link JobRecord}. */
     record JobEnded(
             UUID job,

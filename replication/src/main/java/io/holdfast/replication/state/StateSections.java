@@ -106,6 +106,7 @@ final class StateSections {
             case StateCommand.PutResource c -> resources.put(c, now);
             case StateCommand.DeleteResource c -> resources.delete(c);
             case StateCommand.JobOpened c -> jobs.openJob(c, now);
+            case StateCommand.JobAmended c -> jobs.amendJob(c);
             case StateCommand.JobEnded c -> jobs.endJob(c, now);
             case StateCommand.ProtectedMark c -> jobs.markProtected(c, now);
             case StateCommand.PieceRecovered c -> jobs.mergeRecovered(c);

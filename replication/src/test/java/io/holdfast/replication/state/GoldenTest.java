@@ -67,6 +67,7 @@ class GoldenTest {
                     || command instanceof StateCommand.SwitchAbort
                     || command instanceof StateCommand.AlertTold
                     || command instanceof StateCommand.DeedsNoted
+                    || command instanceof StateCommand.JobAmended
                     || command instanceof StateCommand.EndLater
                     || command instanceof StateCommand.TakeBack) {
                 continue; // the last ones came later: older bytes must go on to be read

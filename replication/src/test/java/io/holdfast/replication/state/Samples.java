@@ -195,6 +195,7 @@ public final class Samples {
                 "delete-resource",
                 new StateCommand.DeleteResource(id(10), StateCommand.ANY_VERSION));
         all.put("job-opened", opened(20));
+        all.put("job-amended", new StateCommand.JobAmended(job(20)));
         all.put("job-ended", completed(20));
         all.put("protected-mark", new StateCommand.ProtectedMark(id(20)));
         all.put(
