@@ -6,6 +6,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.GroupRestoreApi;
+import io.holdfast.node.api.GuestApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
@@ -63,6 +64,7 @@ record ApprovalReason(String action, List<String> harm, List<String> details, St
                         "startGroupRestore",
                         "expire",
                         "release",
+                        "releaseGuests",
                         "abandonSite",
                         "changeSite",
                         "ackPolicy",
@@ -84,6 +86,14 @@ record ApprovalReason(String action, List<String> harm, List<String> details, St
                             .filter(job -> !job.terms().dryRun())
                             .map(job -> forGroupRestore(job, start.reason()));
             case Requests.Release r -> Optional.of(forHoldRelease(r, state));
+            case GuestApi.GoneGuests gone when call.name().equals("releaseGuests") ->
+                    Optional.of(
+                            withoutDetails(
+                                    "release the vanished guests of client " + gone.client(),
+                                    "Retention would expire even the last backup of "
+                                            + String.join(", ", gone.guests())
+                                            + ".",
+                                    gone.reason()));
             case Requests.Abandon a ->
                     Optional.of(
                             withoutDetails(

@@ -31,6 +31,7 @@ import com.google.common.collect.Maps;
 import io.holdfast.node.access.CallPolicy.Audit;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.BrowseApi.DownloadRequest;
+import io.holdfast.node.api.GuestApi.GoneGuests;
 import io.holdfast.node.api.LifetimeApi.Confirmation;
 import io.holdfast.node.api.LifetimeApi.Marking;
 import io.holdfast.node.api.MethodApi.Push;
@@ -167,6 +168,9 @@ public final class CallPolicies {
                         .as("confirm machine"),
                 audited("expire", LEADER, withHandlerIfLimited(EXPIRE, ScopedCalls::expire))
                         .as("expire pieces"),
+                unaudited("guests", PREFER_LEADER, forClient(VIEW)),
+                audited("acknowledgeGuests", LEADER, forClient(CLIENTS, GoneGuests::client)),
+                audited("releaseGuests", LEADER, forClient(EXPIRE, GoneGuests::client)),
                 audited("confirmClock", LEADER, clusterWide(EXPIRE)),
 
                 // Storage

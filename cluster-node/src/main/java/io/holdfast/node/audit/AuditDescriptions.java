@@ -77,6 +77,7 @@ final class AuditDescriptions {
                     "overwrite",
                     "requires",
                     "hosts",
+                    "guests",
                     "pieces",
                     "ids",
                     "text",

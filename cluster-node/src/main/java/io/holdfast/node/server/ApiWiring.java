@@ -1,7 +1,5 @@
 package io.holdfast.node.server;
 
-import io.holdfast.node.service.status.DiagnosticsService;
-import io.holdfast.node.service.status.RecentLog;
 import io.holdfast.node.access.ApprovalClusterAccess;
 import io.holdfast.node.access.ApprovalGate;
 import io.holdfast.node.access.Authorizer;
@@ -21,6 +19,7 @@ import io.holdfast.node.service.backups.BackupMarkService;
 import io.holdfast.node.service.backups.BrowseService;
 import io.holdfast.node.service.backups.ConfirmationService;
 import io.holdfast.node.service.backups.GroupRestoreService;
+import io.holdfast.node.service.backups.GuestService;
 import io.holdfast.node.service.backups.ImportService;
 import io.holdfast.node.service.backups.JobSearch;
 import io.holdfast.node.service.backups.JobService;
@@ -36,7 +35,9 @@ import io.holdfast.node.service.routing.LeaderRouter;
 import io.holdfast.node.service.sites.DrStatusService;
 import io.holdfast.node.service.sites.ForwardedSwitchovers;
 import io.holdfast.node.service.sites.SiteService;
+import io.holdfast.node.service.status.DiagnosticsService;
 import io.holdfast.node.service.status.MonitoringService;
+import io.holdfast.node.service.status.RecentLog;
 import io.holdfast.node.service.status.StatusService;
 import io.holdfast.node.signin.PortalSignInService;
 import io.holdfast.node.signin.SessionManager;
@@ -106,6 +107,7 @@ final class ApiWiring {
         var marks = new BackupMarkService(stateStore, pieces);
         var confirmations = new ConfirmationService(stateStore, clock);
         apis.add(new LifetimeService(router, site.gc, jobService, marks, confirmations));
+        apis.add(new GuestService(router, stateStore));
         var failovers = new StorageFailoverManager(stateStore, core.rpcClients);
         var verifications = new StoreVerifyService(stateStore, core.rpcClients);
         apis.add(new StorageAdminService(router, failovers, verifications, pieces));

@@ -4,6 +4,7 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.AgentCertIssuer;
 import io.holdfast.node.jobs.DrProtectionRecorder;
+import io.holdfast.node.jobs.GuestDiscovery;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.methods.MethodPushService;
@@ -65,6 +66,7 @@ final class JobWiring {
                     dialInListener.requireAgentNotRefused(job);
                     credentials.renewIfRefused(job, core.rpcClients);
                     methodPush.prepare(job, lines);
+                    new GuestDiscovery(stateStore, core.rpcClients).prepare(job, lines);
                 };
         runner =
                 parts.own(

@@ -32,6 +32,8 @@ import io.holdfast.agent.proto.v1.CompareOrder;
 import io.holdfast.agent.proto.v1.CompareReply;
 import io.holdfast.agent.proto.v1.DescribeReply;
 import io.holdfast.agent.proto.v1.DescribeRequest;
+import io.holdfast.agent.proto.v1.DiscoverReply;
+import io.holdfast.agent.proto.v1.DiscoverRequest;
 import io.holdfast.agent.proto.v1.DownloadOrder;
 import io.holdfast.agent.proto.v1.DownloadReply;
 import io.holdfast.agent.proto.v1.ErrorDetail;
@@ -55,6 +57,7 @@ import io.holdfast.agent.push.PackageReceiver;
 import io.holdfast.agent.rescue.RescueMethod;
 import io.holdfast.agent.rescue.RescueSystem;
 import io.holdfast.agent.stream.HookRunner;
+import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.agent.tree.ChangeLister;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
@@ -398,6 +401,26 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 order.getContext(),
                 reply,
                 (_, _, send) -> send.accept(planActions.start(order).join()));
+    }
+
+    @Override
+    public void discover(DiscoverRequest request, StreamObserver<DiscoverReply> reply) {
+        respondWithStream(
+                "listing sources",
+                request.getContext(),
+                reply,
+                (_, _, send) -> send.accept(discover(request.getMethod())));
+    }
+
+    private DiscoverReply discover(String name) {
+        DiscoverReply.Builder reply = DiscoverReply.newBuilder();
+        try {
+            return methods.findByName(name).orElse(null) instanceof StreamMethod method
+                    ? reply.addAllNames(method.discover()).build()
+                    : reply.setProblem("This agent has no such method").build();
+        } catch (IOException e) {
+            return reply.setProblem(ErrorText.of(e)).build();
+        }
     }
 
     private interface StreamedAnswer<T> {

@@ -40,6 +40,7 @@ public final class NeedSeverity {
                     "switchover",
                     "test",
                     "test-due",
+                    "vanished",
                     "warm-stopped",
                     "warned-backup");
 

@@ -22,6 +22,7 @@ public interface NodeApi
                 DisasterApi,
                 FindApi,
                 GroupRestoreApi,
+                GuestApi,
                 ApprovalApi,
                 AuditApi,
                 HistoryApi,

@@ -59,6 +59,7 @@ import picocli.CommandLine.Parameters;
             ClientRenameCommand.class,
             ClientConfirmCommand.class,
             ClientWarmCommand.class,
+            ClientGuestsCommand.class,
             ClientListCommand.class
         },
         footer = {"", "Example: holdfast client list"})

@@ -5,10 +5,10 @@ import io.holdfast.node.api.LifetimeApi.Confirmation;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.jobs.LateBackup;
 import io.holdfast.node.state.ClusterStateStore;
+import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Site;
 import java.time.InstantSource;
 import java.util.List;
@@ -19,11 +19,12 @@ public record ConfirmationService(ClusterStateStore store, InstantSource clock) 
         ClusterState state = store.state();
         StateQueries.Client client = StateQueries.of(state).client(request.client());
         List<String> named = request.sources();
+        List<String> all = FoundGuests.expand(state, client, client.view().allSources());
         List<String> sources =
                 named == null || named.isEmpty()
-                        ? client.view().allSources()
+                        ? all
                         : named.stream()
-                                .map(name -> source(client.view(), name))
+                                .map(name -> source(client.name(), all, name))
                                 .distinct()
                                 .toList();
         Site machine = MachinesInService.addressedMachine(client.view(), state.epoch().site());
@@ -47,14 +48,14 @@ public record ConfirmationService(ClusterStateStore store, InstantSource clock) 
                 request.reason());
     }
 
-    private static String source(ClientResource client, String name) {
-        return client.allSources().stream()
+    private static String source(String client, List<String> sources, String name) {
+        return sources.stream()
                 .filter(source -> source.equals(name) || (source + "/").equals(name))
                 .findFirst()
                 .orElseThrow(() ->
                         ApiException.usage(
                                 "Client %s has no source '%s'; nothing was confirmed"
-                                        .formatted(client.name(), name),
-                                "Name one of: " + String.join(", ", client.allSources())));
+                                        .formatted(client, name),
+                                "Name one of: " + String.join(", ", sources)));
     }
 }

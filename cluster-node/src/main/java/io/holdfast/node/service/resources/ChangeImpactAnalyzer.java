@@ -6,6 +6,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.RetentionView;
 import io.holdfast.node.health.BackupFreshness;
 import io.holdfast.node.jobs.ClientUploadQuota;
+import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateResources;
 import io.holdfast.node.view.ApiViewFactory;
@@ -20,6 +21,7 @@ import io.holdfast.standard.Micros;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.SourcePattern;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -110,8 +112,11 @@ final class ChangeImpactAnalyzer {
             ClientResource now =
                     after.client(client.id()).map(StateQueries.Client::view).orElse(null);
             if (now != null && !now.retired()) {
-                for (String was : client.view().sources()) {
-                    if (now.sources().stream().noneMatch(s -> ClientResource.isIn(was, s))) {
+                Optional<SourcePattern> pattern = SourcePattern.in(now.sources());
+                for (String was :
+                        FoundGuests.expand(before.state(), client, client.view().sources())) {
+                    if (now.sources().stream().noneMatch(s -> ClientResource.isIn(was, s))
+                            && pattern.flatMap(all -> all.nameIn(was)).isEmpty()) {
                         dropped.add(was + " of client " + now.name());
                     }
                 }

@@ -3,6 +3,7 @@ package io.holdfast.node.service.resources;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.SourcePattern;
 import java.util.List;
 
 /** Rejects an invalid database source when it is configured, before a backup fails on it. */
@@ -18,6 +19,11 @@ final class DatabaseSourceCheck {
             List<String> sources,
             List<String> existingSources,
             List<String> packagedMethods) {
+        if (sources.stream().filter(SourcePattern::isPattern).count() > 1) {
+            throw ApiException.usage(
+                    "Refused client %s: it has libvirt://* twice".formatted(client),
+                    "Keep one, and list a guest that needs other parameters by its name");
+        }
         for (String source : sources) {
             if (Source.isNamed(source)
                     && !existingSources.contains(source)

@@ -11,6 +11,7 @@ import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.health.BackupFreshnessCache;
 import io.holdfast.node.health.BackupMarkHealthChecks;
 import io.holdfast.node.health.GroupRestoreHealthChecks;
+import io.holdfast.node.health.GuestHealthChecks;
 import io.holdfast.node.health.HealthChecks;
 import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.node.health.MachineHealthChecks;
@@ -138,6 +139,7 @@ public final class HealthCollector {
         PlanHealthChecks.facts(queries, now).forEach(facts::add);
         facts.addAll(BackupMarkHealthChecks.facts(queries));
         facts.addAll(MachineHealthChecks.facts(queries));
+        facts.addAll(GuestHealthChecks.facts(queries));
         Supplier<Set<String>> devices = Suppliers.memoize(() -> deviceSubjects(queries));
         raised.forEach(a ->
                 facts.add(

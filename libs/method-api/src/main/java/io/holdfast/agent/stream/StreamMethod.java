@@ -26,6 +26,11 @@ public interface StreamMethod extends Method {
     /** Validates a restore's output, and returns the loader for that target. */
     Loader load(Identifier output);
 
+    /** Returns the names that this machine has now, for the source {@code METHOD://*}. */
+    default List<String> discover() throws IOException {
+        throw new IOException("Method " + name() + " cannot list its sources");
+    }
+
     /** Dumps one source. */
     interface Dumper {
         /** Adds all streams. After an exception, none of them is kept. */

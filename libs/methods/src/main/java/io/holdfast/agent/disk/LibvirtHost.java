@@ -29,6 +29,10 @@ final class LibvirtHost {
     /** The {@link #state} of a guest that executes. */
     static final String RUNNING = "running";
 
+    /** The names that {@link BootTest} and {@link HostCompatibility} give. */
+    private static final Pattern TEMPORARY_GUEST =
+            Pattern.compile("holdfast-(test-[0-9a-f]{12}|check-[0-9a-f-]{36})");
+
     private static final String SETTINGS_FILE = "libvirt.conf";
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
@@ -93,6 +97,16 @@ final class LibvirtHost {
         } catch (JobFailed e) {
             return Optional.empty();
         }
+    }
+
+    /** The names of all guests, running or not, except those that Holdfast makes for a moment. */
+    List<String> guestNames() throws IOException {
+        return virsh("list", "--all", "--uuid", "--name")
+                .lines()
+                .filter(line -> !line.isBlank())
+                .map(line -> line.strip().replaceFirst("^\\S+ +", ""))
+                .filter(name -> !TEMPORARY_GUEST.matcher(name).matches())
+                .toList();
     }
 
     /** The UUID of the guest of this name. {@code virsh} would take a name of digits for the id of another guest. */

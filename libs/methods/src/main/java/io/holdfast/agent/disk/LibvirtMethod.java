@@ -7,6 +7,8 @@ import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.Source;
+import io.holdfast.standard.SourcePattern;
 import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,7 +41,8 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Parameters sourceParameters() {
-        return new Parameters(List.of(), List.of(SKIP_PARAM, CHECKPOINTS_PARAM));
+        return new Parameters(
+                List.of(), List.of(SKIP_PARAM, CHECKPOINTS_PARAM, SourcePattern.EXCEPT_PARAM));
     }
 
     @Override
@@ -60,11 +63,37 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
             throw RpcErrors.refused(
                     "Refused " + identifier + ": it names no guest", correction.get());
         }
+        if (identifier.location().equals(SourcePattern.ANY_NAME)
+                || identifier.param(SourcePattern.EXCEPT_PARAM).isPresent()) {
+            throw RpcErrors.refused(
+                    "Refused "
+                            + identifier
+                            + ": '*' and 'except' are only for the source libvirt://*",
+                    "Write libvirt://NAME");
+        }
         return identifier.location();
     }
 
     @Override
+    public List<String> discover() throws IOException {
+        return new LibvirtHost(home).guestNames();
+    }
+
+    /** A node leaves the pattern in a backup only if it could not replace it. */
+    private Dumper failPattern(SourcePattern pattern) {
+        return _ -> {
+            throw new JobFailed(
+                    discover().stream().noneMatch(pattern::includes)
+                            ? "This host has no guest to back up. See: virsh list --all"
+                            : "Not every guest is in this backup; the job's log says why");
+        };
+    }
+
+    @Override
     public Dumper dump(Identifier input) {
+        if (input.location().equals(SourcePattern.ANY_NAME)) {
+            return failPattern(new SourcePattern(Source.of(input).orElseThrow()));
+        }
         String name = guestName(input);
         Set<String> skipped =
                 input.params().stream()

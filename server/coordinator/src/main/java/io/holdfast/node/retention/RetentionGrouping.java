@@ -1,9 +1,14 @@
 package io.holdfast.node.retention;
 
 import io.holdfast.chunk.gc.RetentionPlan.Counting;
+import io.holdfast.chunk.gc.SiteRetentionPlan;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.GuestApi.GuestState;
+import io.holdfast.node.jobs.NamedSourcePlanner;
+import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.BackupMarks;
+import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
@@ -14,6 +19,7 @@ import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.WalSource;
 import java.time.ZoneId;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -37,8 +43,14 @@ final class RetentionGrouping {
     /** For each client, the sources of each series of its regular backups. */
     private final Map<UUID, Map<String, List<String>>> seriesSourcesByClient = new HashMap<>();
 
+    private final Map<UUID, Optional<FoundGuests>> guestsByClient = new HashMap<>();
+
+    /** For each backup that is the last of a guest that is gone and not released, that guest's name. */
+    private final Map<UUID, String> goneGuestsByBackup = new HashMap<>();
+
     RetentionGrouping(StateQueries queries, List<CatalogRecord> backups) {
         this.queries = queries;
+        findLastOfGoneGuests(backups);
         for (CatalogRecord backup : backups) {
             if (isRegular(backup)) {
                 seriesSourcesByClient
@@ -48,6 +60,54 @@ final class RetentionGrouping {
                                 _ -> BackupFacts.of(backup).sources());
             }
         }
+    }
+
+    /** The newest backup of a series is kept anyway, but a guest may have failed in that one. */
+    private void findLastOfGoneGuests(List<CatalogRecord> backups) {
+        Set<String> seen = new HashSet<>();
+        backups.stream()
+                .filter(backup -> guestsOf(backup).isPresent())
+                .filter(backup -> !BackupFactsReader.of(queries.state(), backup).isGone())
+                .sorted(Comparator.comparingLong(CatalogRecord::backupTimeMicros).reversed())
+                .forEach(backup -> {
+                    for (String source : BackupFacts.of(backup).sources()) {
+                        guestIn(backup, source, GuestState.VANISHED, GuestState.ACKNOWLEDGED)
+                                .filter(_ -> NamedSourcePlanner.hasDump(backup, source))
+                                .filter(name -> seen.add(backup.client() + name))
+                                .ifPresent(name -> goneGuestsByBackup.put(backup.piece(), name));
+                    }
+                });
+    }
+
+    /** Keeps a backup that is the last of a guest that is gone. */
+    SiteRetentionPlan.Verdict keepLastOfGoneGuest(SiteRetentionPlan.Verdict verdict) {
+        String guest = goneGuestsByBackup.get(verdict.piece().id());
+        if (guest == null) {
+            return verdict;
+        }
+        String reason = "the last backup of guest " + guest + ", until that is released";
+        return verdict.withRemark(reason)
+                .deferExpiry(reason, "the last backup of a vanished guest");
+    }
+
+    private Optional<FoundGuests> guestsOf(CatalogRecord backup) {
+        return guestsByClient.computeIfAbsent(
+                backup.client(),
+                id ->
+                        queries.client(id)
+                                .flatMap(client -> FoundGuests.of(queries.state(), client)));
+    }
+
+    /** Returns the name in a source, if it is a guest of the backup's client in one of these states. */
+    private Optional<String> guestIn(CatalogRecord backup, String source, GuestState... states) {
+        return guestsOf(backup)
+                .flatMap(guests ->
+                        guests.pattern()
+                                .nameIn(source)
+                                .filter(name ->
+                                        guests.stateOf(name)
+                                                .filter(List.of(states)::contains)
+                                                .isPresent()));
     }
 
     BackupMarks marksOf(CatalogRecord backup) {
@@ -104,7 +164,11 @@ final class RetentionGrouping {
             BackupRules rules = client.get().view().rules();
             List<String> own = BackupFacts.of(backup).sources();
             others.forEach((series, sources) -> {
-                if (sources.stream().allMatch(source -> covers(own, source, rules))) {
+                if (sources.stream()
+                        .allMatch(source ->
+                                covers(own, source, rules)
+                                        || guestIn(backup, source, GuestState.RELEASED)
+                                                .isPresent())) {
                     coveredSeries.add(series);
                 }
             });

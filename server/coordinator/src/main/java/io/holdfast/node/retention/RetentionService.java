@@ -211,7 +211,7 @@ public final class RetentionService {
                                     since,
                                     undeleteDelay,
                                     nowMicros);
-            decisions.add(new Decisions(row, postponed));
+            decisions.add(new Decisions(row, grouping.keepLastOfGoneGuest(postponed)));
         }
         return decisions;
     }

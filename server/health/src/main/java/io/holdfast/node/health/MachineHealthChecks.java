@@ -7,6 +7,7 @@ import io.holdfast.node.api.StatusView;
 import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.state.BackupFactsReader;
+import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
@@ -57,7 +58,7 @@ public final class MachineHealthChecks {
         MachinesInService machines = MachinesInService.of(state, client.id());
         return machines
                 .unconfirmedSources(
-                        client.view().allSources(),
+                        FoundGuests.expand(state, client, client.view().allSources()),
                         MachinesInService.addressedMachine(client.view(), state.epoch().site()),
                         Long.MAX_VALUE)
                 .stream()

@@ -11,6 +11,7 @@ import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CatalogOmissions;
 import io.holdfast.node.api.FileChanges;
+import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
@@ -85,10 +86,11 @@ final class JobFinalizer {
     /** Ends a job with its agent's outcome, provided that the storage confirms it. */
     void end(JobRecord job, Outcome reported) throws InterruptedException {
         List<MissingSourceDetector> shrunk = findShrunkSources(job, reported);
+        Outcome noted = withVanishedGuests(job, reported);
         Outcome outcome =
                 shrunk.isEmpty()
-                        ? withRestoreWarnings(job, reported)
-                        : withSourceWarnings(job, reported, shrunk);
+                        ? withRestoreWarnings(job, noted)
+                        : withSourceWarnings(job, noted, shrunk);
         progressTracker.recordOutcome(
                 job.id(),
                 job.level().equals(RestoreFlags.TEST)
@@ -206,6 +208,19 @@ final class JobFinalizer {
     private static boolean isComplete(Outcome outcome) {
         return outcome.getState() == Outcome.State.COMPLETED
                 || outcome.getState() == Outcome.State.COMPLETED_WITH_WARNINGS;
+    }
+
+    private Outcome withVanishedGuests(JobRecord job, Outcome outcome) {
+        return stateStore
+                .queries()
+                .client(job.client())
+                .filter(_ -> isComplete(outcome) && job.isLiveBackup())
+                .flatMap(client -> FoundGuests.of(stateStore.state(), client))
+                .flatMap(guests ->
+                        guests.vanishedMessage()
+                                .map(text -> text + "; see: " + guests.listCommand()))
+                .map(message -> withWarning(outcome, 1, message))
+                .orElse(outcome);
     }
 
     /** Adds notes and warnings to a completed restore, for example that its backup lacks some of the client's sources. */

@@ -1,6 +1,7 @@
 package io.holdfast.node.jobs;
 
 import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
@@ -75,7 +76,10 @@ public final class JobMachine {
     static List<String> unconfirmedSources(StateQueries queries, JobRecord backup) {
         return MachinesInService.of(queries.state(), backup.client())
                 .unconfirmedSources(
-                        MissingSourceDetector.sources(backup),
+                        FoundGuests.expand(
+                                queries.state(),
+                                JobPlanner.clientOf(queries, backup),
+                                MissingSourceDetector.sources(backup)),
                         siteOf(backup, queries),
                         backupTimeMicros(backup));
     }

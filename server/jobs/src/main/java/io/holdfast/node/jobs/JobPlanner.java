@@ -24,6 +24,7 @@ import io.holdfast.standard.RestoreFlags;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.SourcePattern;
 import io.holdfast.standard.Uuid7;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -110,7 +111,15 @@ public final class JobPlanner {
     /** A backup of all of {@code source} into a new piece. */
     public static Job backup(
             StateQueries queries, Client client, String source, UUID job, UUID piece) {
-        return backup(queries, client, source, List.of(), job, piece);
+        if (!SourcePattern.isPattern(source)) {
+            return backup(queries, client, source, List.of(), job, piece);
+        }
+        if (!client.view().sources().contains(source)) {
+            throw ApiException.usage(
+                    "Client %s does not have the source %s".formatted(client.name(), source),
+                    "Name one guest, or one of: " + String.join(", ", client.view().sources()));
+        }
+        return backup(queries, client, "/", List.of(source), job, piece);
     }
 
     /** @param parts the absolute paths in {@code source} and the named sources to back up; empty for all of {@code source} */
@@ -177,6 +186,17 @@ public final class JobPlanner {
                 old.method(),
                 Stream.concat(old.params().stream(), more.stream()).toList(),
                 old.location());
+    }
+
+    /** Returns a copy of a backup of several sources that has these instead. */
+    static Job withSources(Job backup, List<String> sources) {
+        Job.Pair pair = backup.pairs().getFirst();
+        Identifier old = pair.input();
+        List<Identifier.Param> params = new ArrayList<>(old.params());
+        params.removeIf(p -> p instanceof KeyValue kv && kv.key().equals(Source.PARAM));
+        sources.forEach(source -> params.add(new KeyValue(Source.PARAM, source)));
+        Identifier input = new Identifier(old.endpoint(), old.method(), params, old.location());
+        return new Job(backup.id(), Optional.empty(), List.of(new Job.Pair(input, pair.output())));
     }
 
     /** Returns a copy of a backup job that reads from a snapshot. */
@@ -425,7 +445,15 @@ public final class JobPlanner {
             return true; // fast path: the status checks every client
         }
         List<String> parts = Source.several(input);
-        return coversAllSources(parts.isEmpty() ? List.of(Source.place(input)) : parts, client);
+        List<String> sources =
+                new ArrayList<>(parts.isEmpty() ? List.of(Source.place(input)) : parts);
+        // The guests that were found have taken the pattern's place. A backup of one named guest
+        // has no parts.
+        SourcePattern.in(client.sources())
+                .filter(pattern ->
+                        parts.stream().anyMatch(part -> pattern.nameIn(part).isPresent()))
+                .ifPresent(pattern -> sources.add(pattern.toString()));
+        return coversAllSources(sources, client);
     }
 
     static boolean coversAllSources(List<String> sources, ClientResource client) {

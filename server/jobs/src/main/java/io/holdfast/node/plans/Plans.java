@@ -1,9 +1,11 @@
 package io.holdfast.node.plans;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.GuestApi.GuestState;
 import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.WarmCopyView;
+import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.node.state.StateResources;
@@ -71,7 +73,13 @@ public final class Plans {
         Map<Client, List<String>> sources = new LinkedHashMap<>();
         for (PlanStep.Member member : step.members()) {
             Client client = queries.client(member.client());
-            List<String> all = SourceRestores.sourcesOf(client.view());
+            List<String> all = new ArrayList<>(SourceRestores.sourcesOf(queries, client));
+            // A guest that a step names must not make the whole plan unusable by vanishing.
+            FoundGuests.of(queries.state(), client)
+                    .filter(_ -> member.source().isPresent())
+                    .ifPresent(guests ->
+                            guests.names(GuestState.VANISHED, GuestState.ACKNOWLEDGED)
+                                    .forEach(name -> all.add(guests.sourceOf(name))));
             // A plan may leave out a source's parameters.
             List<String> named =
                     all.stream()

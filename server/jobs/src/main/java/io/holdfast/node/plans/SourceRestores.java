@@ -2,13 +2,13 @@ package io.holdfast.node.plans;
 
 import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
-import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
@@ -43,9 +43,14 @@ final class SourceRestores {
         TEST
     }
 
-    /** The sources that a plan or a warm stand-in restores one by one: none lies in another. */
-    static List<String> sourcesOf(ClientResource client) {
-        return client.separateSources();
+    /**
+     * The sources that a plan or a warm stand-in restores one by one: none lies in another. A pattern stays if there is nothing
+     * else, so that its client fails like any other that has no backup.
+     */
+    static List<String> sourcesOf(StateQueries queries, Client client) {
+        List<String> listed = client.view().separateSources();
+        List<String> expanded = FoundGuests.expand(queries.state(), client, listed);
+        return expanded.isEmpty() ? listed : expanded;
     }
 
     private static Optional<SourceKind> kindOf(String source) {

@@ -66,7 +66,7 @@ public final class WarmCopies {
 
     /** Data that an application replicates itself is never overwritten. */
     List<String> sources() {
-        return SourceRestores.sourcesOf(client.view()).stream()
+        return SourceRestores.sourcesOf(queries, client).stream()
                 .filter(source ->
                         SourceRestores.isWarmable(source) && !machines.isReplicated(source))
                 .toList();

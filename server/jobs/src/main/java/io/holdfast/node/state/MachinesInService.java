@@ -8,6 +8,7 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.SourcePattern;
 import io.holdfast.standard.WalSource;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -111,6 +112,7 @@ public record MachinesInService(
     /** The sources, or folders in them, for which a machine was not in service at a time. */
     public List<String> unconfirmedSources(List<String> sources, Site machine, long micros) {
         return sources.stream()
+                .filter(source -> !SourcePattern.isPattern(source)) // only its guests have data
                 .flatMap(source ->
                         machineAt(source, micros) != machine
                                 ? Stream.of(source)

@@ -12,6 +12,7 @@ import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.SourcePattern;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -43,6 +44,14 @@ public final class MixedVersionGuard {
                             V0_4,
                             Resource.Type.CLIENT,
                             anyField(List.of(ClientResource.WARM_KEY, BackupRules.SYSTEM_KEY))),
+                    new Feature(
+                            V0_4,
+                            Resource.Type.CLIENT,
+                            r ->
+                                    r.info()
+                                            .getOrDefault("sourcePath", "")
+                                            .lines()
+                                            .anyMatch(SourcePattern::isPattern)),
                     new Feature(V0_3, Resource.Type.LINK, _ -> true),
                     // A node of 0.2 cannot read the policy.
                     new Feature(
@@ -94,6 +103,8 @@ public final class MixedVersionGuard {
                 && job.level().equals(JobRecord.IMPORT_LEVEL)) {
             // A node of 0.2 would treat an import as a current backup.
             requireRelease(V0_3, "the import");
+        } else if (command instanceof StateCommand.JobAmended) {
+            requireRelease(V0_4, "the backup of libvirt://*");
         }
     }
 
