@@ -50,7 +50,7 @@ package_if_stale() {
     fi
 }
 
-# make_bare_root [PACKAGE]: the least of Debian 12 that boots, in $bare: no Java. Made once.
+# make_bare_root [PACKAGE,...]: the least of Debian 12 that boots, in $bare: no Java. Made once.
 make_bare_root() {
     bare+=${1:+-$1}
     locked "${bare##*/}" bootstrap_if_missing "$@"
