@@ -37,6 +37,7 @@ record AgentHandover(Path root, Path original, Path own) {
         // A symlink would lead out of the restored system.
         if (!restored.startsWith(root)
                 || !Files.isRegularFile(restored.resolve("agent.json"))
+                || !Files.isDirectory(restored.resolve("data"))
                 || !restored.resolve("data").toRealPath().equals(restored.resolve("data"))) {
             monitor.warn(
                     "The backup lacks the agent's folder %s. After the reboot, enrol the machine: holdfast client enrol --help"

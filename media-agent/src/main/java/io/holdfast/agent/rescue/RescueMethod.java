@@ -22,8 +22,8 @@ public final class RescueMethod implements StreamMethod {
     /** The stream with the machine's mount points, each ended by a zero byte. */
     static final String MOUNTS_STREAM = "mounts";
 
-    /** The note with the path of the agent's folder. */
-    static final String AGENT_FOLDER_NOTE = "agent-folder";
+    /** The stream with the path of the agent's folder. */
+    static final String AGENT_FOLDER_STREAM = "agent-folder";
 
     private final Method files;
     private final Path agentFolder;
@@ -91,7 +91,9 @@ public final class RescueMethod implements StreamMethod {
                     throw failure;
                 }
                 image.addTo(dump);
-                dump.addNote(AGENT_FOLDER_NOTE, agentFolder.toRealPath().toString());
+                dump.add(
+                        AGENT_FOLDER_STREAM,
+                        agentFolder.toRealPath().toString().getBytes(StandardCharsets.UTF_8));
                 dump.add(
                         MOUNTS_STREAM,
                         MountTable.read().mountPointsBelow(Path.of("/")).stream()

@@ -33,7 +33,7 @@ import java.util.concurrent.TimeUnit;
  */
 record SystemRestore(Method.Restore restore, RescueSystem system, Method files, Path agentFolder)
         implements Method.Transfer {
-    private static final int MAX_MOUNTS_BYTES = 4 << 20;
+    private static final int MAX_TEXT_BYTES = 4 << 20;
     private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(15);
 
     @Override
@@ -74,11 +74,11 @@ record SystemRestore(Method.Restore restore, RescueSystem system, Method files, 
                         .setState(Outcome.State.COMPLETED)
                         .setMessage("The machine has booted this backup's rescue image");
             }
-            originalAgent = Path.of(dump.note(RescueMethod.AGENT_FOLDER_NOTE).orElseThrow());
-            byte[] mounts = dump.readBytes(RescueMethod.MOUNTS_STREAM, MAX_MOUNTS_BYTES);
+            originalAgent = Path.of(readText(dump, RescueMethod.AGENT_FOLDER_STREAM));
+            String mounts = readText(dump, RescueMethod.MOUNTS_STREAM);
             piece.endWalk();
             system.awaitDisks(monitor);
-            leftOut = withoutDisk(piece, new String(mounts, StandardCharsets.UTF_8));
+            leftOut = withoutDisk(piece, mounts);
             paths = allBut(piece, piece.root(), "", leftOut);
         }
         leftOut.forEach(point ->
@@ -105,6 +105,10 @@ record SystemRestore(Method.Restore restore, RescueSystem system, Method files, 
                 .setMessage(
                         summary
                                 + ". ReaR now installs the boot loader; when it has finished, reboot the machine");
+    }
+
+    private static String readText(StoredDump dump, String stream) throws IOException {
+        return new String(dump.readBytes(stream, MAX_TEXT_BYTES), StandardCharsets.UTF_8);
     }
 
     /** Returns the mount points whose files would land on another file system, such as those of NFS or of a disk that was not replaced. */
