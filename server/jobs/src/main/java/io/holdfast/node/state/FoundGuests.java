@@ -15,6 +15,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -45,7 +46,7 @@ public record FoundGuests(
     }
 
     public static FoundGuests of(ClusterState state, Client client, SourcePattern pattern) {
-        SortedMap<String, GuestState> states = new TreeMap<>();
+        NavigableMap<String, GuestState> states = new TreeMap<>();
         backupsThatTheNoteMayLack(state, client)
                 .flatMap(job -> BackupFacts.of(job.row().orElseThrow()).sources().stream())
                 .flatMap(source -> pattern.nameIn(source).stream())
@@ -119,13 +120,13 @@ public record FoundGuests(
     }
 
     public FoundGuests with(Collection<String> names, GuestState state) {
-        SortedMap<String, GuestState> next = new TreeMap<>(statesByName);
+        NavigableMap<String, GuestState> next = new TreeMap<>(statesByName);
         names.forEach(name -> next.put(name, state));
         return new FoundGuests(client, pattern, next, version);
     }
 
     public FoundGuests without(Collection<String> names) {
-        SortedMap<String, GuestState> next = new TreeMap<>(statesByName);
+        NavigableMap<String, GuestState> next = new TreeMap<>(statesByName);
         names.forEach(next::remove);
         return new FoundGuests(client, pattern, next, version);
     }
