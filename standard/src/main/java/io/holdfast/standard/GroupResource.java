@@ -1,5 +1,6 @@
 package io.holdfast.standard;
 
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -12,9 +13,18 @@ import java.util.UUID;
  * @param policy name of a policy resource
  * @param device name of the device resource that the clients' backups go to
  * @param standInsOnly whether DR suspends its clients without a stand-in even if their own agents answer
+ * @param exclude patterns that apply to each of its clients, before the client's own
  */
 public record GroupResource(
-        String name, String schedule, String policy, String device, boolean standInsOnly) {
+        String name,
+        String schedule,
+        String policy,
+        String device,
+        boolean standInsOnly,
+        List<String> exclude) {
+    public static final String EXCLUDE_KEY = "exclude";
+
+    private static final int MAX_PATTERNS = 500;
     private static final String STAND_INS_ONLY_KEY = "standInsOnly";
 
     public GroupResource {
@@ -22,6 +32,17 @@ public record GroupResource(
         ResourceInfo.requireText("group schedule", schedule);
         ResourceInfo.requireText("group policy", policy);
         ResourceInfo.requireText("group device", device);
+        exclude = List.copyOf(exclude);
+        if (exclude.size() > MAX_PATTERNS) {
+            throw new FormatException(
+                    "group exclude", exclude.size() + " patterns", "at most " + MAX_PATTERNS);
+        }
+        exclude.forEach(pattern -> ResourceInfo.requireText("group exclude", pattern));
+    }
+
+    public GroupResource(
+            String name, String schedule, String policy, String device, boolean standInsOnly) {
+        this(name, schedule, policy, device, standInsOnly, List.of());
     }
 
     public GroupResource(String name, String schedule, String policy, String device) {
@@ -38,7 +59,8 @@ public record GroupResource(
                 info.parse(
                         STAND_INS_ONLY_KEY,
                         info.optional(STAND_INS_ONLY_KEY).orElse("false"),
-                        BooleanParser::parse));
+                        BooleanParser::parse),
+                info.optional(EXCLUDE_KEY).map(text -> text.lines().toList()).orElse(List.of()));
     }
 
     public Resource toResource(UUID id) {
@@ -46,6 +68,9 @@ public record GroupResource(
                 new TreeMap<>(Map.of("schedule", schedule, "policy", policy, "device", device));
         if (standInsOnly) {
             info.put(STAND_INS_ONLY_KEY, "true");
+        }
+        if (!exclude.isEmpty()) {
+            info.put(EXCLUDE_KEY, String.join("\n", exclude));
         }
         return ResourceInfo.newResource(id, Resource.Type.GROUP, name, info);
     }

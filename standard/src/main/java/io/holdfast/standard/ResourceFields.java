@@ -40,7 +40,12 @@ public final class ResourceFields {
                     Map.entry(Resource.Type.PLAN, PlanResource.FIELDS),
                     Map.entry(
                             Resource.Type.GROUP,
-                            List.of("schedule", "policy", "device", "standInsOnly")),
+                            List.of(
+                                    "schedule",
+                                    "policy",
+                                    "device",
+                                    "standInsOnly",
+                                    GroupResource.EXCLUDE_KEY)),
                     Map.entry(
                             Resource.Type.DEVICE,
                             List.of(

@@ -210,7 +210,8 @@ public final class DestructiveChanges {
         if (next.maxShrink() > old.maxShrink()) {
             found.add("A backup that has lost more files would count as good");
         }
-        if (excludesMore(was.view().rules(), now.view().rules())) {
+        if (excludesMore(before.excludes(was), after.excludes(now))
+                || skipsMore(was.view().rules(), now.view().rules())) {
             found.add("More may be left out of new backups");
         }
         if (was.view().drAddress().isPresent() && now.view().drAddress().isEmpty()) {
@@ -243,14 +244,14 @@ public final class DestructiveChanges {
         return was.isPresent() && (now.isEmpty() || now.get().compareTo(was.get()) > 0);
     }
 
-    private static boolean excludesMore(BackupRules was, BackupRules now) {
+    private static boolean excludesMore(List<String> was, List<String> now) {
         // Pattern order matters, so only removing exclusions is certain to be harmless.
-        List<String> kept =
-                was.exclude().stream()
-                        .filter(p -> p.startsWith("!") || now.exclude().contains(p))
-                        .toList();
-        return !(now.exclude().isEmpty() || kept.equals(now.exclude()))
-                || isRaised(now.excludeLarger(), was.excludeLarger())
+        List<String> kept = was.stream().filter(p -> p.startsWith("!") || now.contains(p)).toList();
+        return !(now.isEmpty() || kept.equals(now));
+    }
+
+    private static boolean skipsMore(BackupRules was, BackupRules now) {
+        return isRaised(now.excludeLarger(), was.excludeLarger())
                 || (was.system() && !now.system())
                 || (now.oneFileSystem() && !was.oneFileSystem())
                 || (now.excludeCaches() && !was.excludeCaches());

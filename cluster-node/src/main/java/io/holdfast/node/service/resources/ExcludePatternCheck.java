@@ -43,9 +43,10 @@ final class ExcludePatternCheck {
     /**
      * Refuses patterns in a foreign syntax, naming each.
      *
-     * @param existing the client's current patterns, which are not checked so that they block no other change
+     * @param owner whose patterns they are, such as {@code client db1}
+     * @param existing its current patterns, which are not checked so that they block no other change
      */
-    static void check(String client, List<String> patterns, List<String> existing) {
+    static void check(String owner, List<String> patterns, List<String> existing) {
         List<String> found =
                 patterns.stream()
                         .filter(pattern -> !existing.contains(pattern))
@@ -53,7 +54,7 @@ final class ExcludePatternCheck {
                         .toList();
         if (!found.isEmpty()) {
             throw ApiException.usage(
-                    "Refused client " + client + ": " + String.join("; ", found),
+                    "Refused " + owner + ": " + String.join("; ", found),
                     "Correct the pattern. If a name really has such a character, put a backslash before it");
         }
     }

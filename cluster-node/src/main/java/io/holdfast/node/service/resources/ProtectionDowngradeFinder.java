@@ -126,14 +126,13 @@ public final class ProtectionDowngradeFinder {
         if (was.view().critical() && !now.view().critical()) {
             found.add("no longer critical");
         }
-        if (excludesAll(now) && !excludesAll(was)) {
+        if (excludesAll(after.excludes(now)) && !excludesAll(before.excludes(was))) {
             found.add("its excludes match everything");
         }
         return found;
     }
 
-    private static boolean excludesAll(Client client) {
-        List<String> patterns = client.view().rules().exclude();
+    private static boolean excludesAll(List<String> patterns) {
         return patterns.stream().anyMatch(MATCH_ALL_PATTERNS::contains)
                 && patterns.stream().noneMatch(p -> p.startsWith("!"));
     }

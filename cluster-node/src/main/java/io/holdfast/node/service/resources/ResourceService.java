@@ -39,6 +39,7 @@ import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.GroupResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFields;
 import java.time.Duration;
@@ -127,7 +128,7 @@ public record ResourceService(
     private ResourceView put(ResourceView view) {
         Resource resource = new ClientRenames(stateStore.state()).prepareWrite(validate(view));
         requireUniqueCatalogAddress(stateStore.state(), resource);
-        requireValidClientSyntax(stateStore.state(), resource);
+        requireValidSyntax(stateStore.state(), resource);
         requireKeyRules(stateStore.state(), resource);
         requireValidPool(stateStore.state(), resource);
         if (resource.type() == Resource.Type.CLIENT) {
@@ -260,8 +261,10 @@ public record ResourceService(
             }
             Resource read = ResourceFields.canonical(resource);
             if (read.type() == Resource.Type.CLIENT) {
-                requireValidExcludes(ClientResource.of(read));
+                requireValidExcludes(read, ClientResource.of(read).rules().exclude());
                 var _ = DedupDomainMoveFields.latestMove(read).map(DomainMoveOrderCrypto::terms);
+            } else if (read.type() == Resource.Type.GROUP) {
+                requireValidExcludes(read, GroupResource.of(read).exclude());
             }
             // Older nodes read only the canonical form of what people type.
             return EditableResourceType.of(read.type()).isPresent() ? read : resource;
@@ -290,13 +293,13 @@ public record ResourceService(
         }
     }
 
-    private static void requireValidClientSyntax(ClusterState state, Resource resource) {
+    private static void requireValidSyntax(ClusterState state, Resource resource) {
         if (resource.type() == Resource.Type.CLIENT) {
             ClientResource client = ClientResource.of(resource);
             Optional<ClientResource> before =
                     StateQueries.of(state).client(resource.id()).map(old -> old.view());
             ExcludePatternCheck.check(
-                    resource.name(),
+                    "client " + resource.name(),
                     client.rules().exclude(),
                     before.map(old -> old.rules().exclude()).orElse(List.of()));
             DatabaseSourceCheck.check(
@@ -304,18 +307,20 @@ public record ResourceService(
                     client.sources(),
                     before.map(ClientResource::sources).orElse(List.of()),
                     MethodPushService.packagedMethods(state));
+        } else if (resource.type() == Resource.Type.GROUP) {
+            ExcludePatternCheck.check(
+                    "group " + resource.name(), GroupResource.of(resource).exclude(), List.of());
         }
     }
 
     /** Rejects invalid exclude patterns now, since the agent would otherwise fail every backup. */
-    private static void requireValidExcludes(ClientResource client) {
+    private static void requireValidExcludes(Resource owner, List<String> patterns) {
         try {
-            var _ =
-                    new FileScanner(FileScanner.Rules.of(client.rules().exclude()))
-                            .hasExcludePatterns();
+            var _ = new FileScanner(FileScanner.Rules.of(patterns)).hasExcludePatterns();
         } catch (IllegalArgumentException e) {
             throw ApiException.usage(
-                    "Refused client " + client.name() + ": " + e.getMessage(),
+                    "Refused %s %s: %s"
+                            .formatted(owner.type().word(), owner.name(), e.getMessage()),
                     "Correct the pattern");
         }
     }
@@ -460,7 +465,7 @@ public record ResourceService(
             try {
                 Resource next = renames.prepareWrite(validate(view));
                 requireUniqueCatalogAddress(trial.state(), next);
-                requireValidClientSyntax(now, next);
+                requireValidSyntax(now, next);
                 requireKeyRules(trial.state(), next);
                 trial.apply(what, new StateCommand.PutResource(next, view.version()), refused);
             } catch (ApiException e) {

@@ -1,9 +1,11 @@
 package io.holdfast.node.service.resources;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.RetentionView;
 import io.holdfast.node.state.StateQueries;
@@ -160,6 +162,18 @@ class ChangeImpactAnalyzerTest {
     private List<String> weaker(Resource.Type type, String field, String value) {
         return ProtectionDowngradeFinder.of(
                 StateQueries.of(now), StateQueries.of(after(put(first(type), field, value))));
+    }
+
+    @Test
+    void theExcludesOfAGroupAreCheckedAndCountAsThoseOfItsClients() {
+        assertThat(weaker(Resource.Type.GROUP, "exclude", "*"))
+                .containsExactly("Client crit and 1 more: its excludes match everything.");
+        ResourceView group = ResourceView.of(first(Resource.Type.GROUP), -1);
+        var more = new Requests.Changes(List.of(group.with("exclude", "*.db")), List.of());
+        assertThat(DestructiveChanges.of(now, more).describe())
+                .containsExactly("More may be left out of new backups: crit, noncrit.");
+        assertThatThrownBy(() -> ResourceService.validate(group.with("exclude", "/")))
+                .hasMessageContaining("Refused group daily: exclude pattern '/'");
     }
 
     @Test

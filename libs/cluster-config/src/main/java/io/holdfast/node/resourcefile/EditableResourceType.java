@@ -154,7 +154,11 @@ public enum EditableResourceType {
             optional(
                     "standInsOnly",
                     BOOLEAN_LABEL,
-                    "While DR is active, suspend its clients without a stand-in even if DR can reach them.")),
+                    "While DR is active, suspend its clients without a stand-in even if DR can reach them."),
+            optional(
+                    "exclude",
+                    "PATTERN...",
+                    "Exclude matching paths on all its clients. A client's own patterns come after these, so its ! includes again. May be repeated.")),
     CLIENT(
             Resource.Type.CLIENT,
             "clients",

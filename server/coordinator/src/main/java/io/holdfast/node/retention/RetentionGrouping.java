@@ -161,12 +161,12 @@ final class RetentionGrouping {
                 && isRegular(backup)
                 && isClean(backup)
                 && isConfirmed(backup)) {
-            BackupRules rules = client.get().view().rules();
+            boolean takesAll = takesAll(client.get());
             List<String> own = BackupFacts.of(backup).sources();
             others.forEach((series, sources) -> {
                 if (sources.stream()
                         .allMatch(source ->
-                                covers(own, source, rules)
+                                covers(own, source, takesAll)
                                         || guestIn(backup, source, GuestState.RELEASED)
                                                 .isPresent())) {
                     coveredSeries.add(series);
@@ -200,16 +200,20 @@ final class RetentionGrouping {
         }
     }
 
+    /** Whether no rule omits anything from the client's backups. */
+    private boolean takesAll(StateQueries.Client client) {
+        BackupRules rules = client.view().rules();
+        return queries.excludes(client).isEmpty()
+                && !rules.oneFileSystem()
+                && !rules.excludeCaches()
+                && rules.excludeLarger().isEmpty();
+    }
+
     /** A parent folder covers a source only if no exclude rule could omit it. */
-    private static boolean covers(List<String> sources, String source, BackupRules rules) {
-        boolean takesAll =
-                rules.exclude().isEmpty()
-                        && !rules.oneFileSystem()
-                        && !sources.contains(ClientResource.RESCUE_SOURCE)
-                        && !rules.excludeCaches()
-                        && rules.excludeLarger().isEmpty();
+    private static boolean covers(List<String> sources, String source, boolean takesAll) {
         return sources.contains(source)
                 || (takesAll
+                        && !sources.contains(ClientResource.RESCUE_SOURCE)
                         && sources.stream().anyMatch(above -> ClientResource.isIn(source, above)));
     }
 

@@ -180,12 +180,15 @@ class RetentionServiceTest {
                         RetentionService.seriesKey(rows.get(1)));
         assertThat(counting.countingOf(rows.get(4)).alsoFor()).isEmpty();
 
-        cluster.set(TestCluster.CRIT, Map.of("exclude", "in"));
-        assertThat(
-                        new RetentionGrouping(cluster.lookup(), rows)
-                                .countingOf(rows.getLast())
-                                .alsoFor())
-                .containsExactly(RetentionService.seriesKey(rows.get(0)));
+        for (UUID excluding : List.of(TestCluster.CRIT, TestCluster.GROUP)) {
+            cluster.set(excluding, Map.of("exclude", "in"));
+            assertThat(
+                            new RetentionGrouping(cluster.lookup(), rows)
+                                    .countingOf(rows.getLast())
+                                    .alsoFor())
+                    .containsExactly(RetentionService.seriesKey(rows.get(0)));
+            cluster.set(excluding, Map.of("exclude", ""));
+        }
     }
 
     private static String seriesOfImport(String field, String value) {

@@ -110,7 +110,7 @@ public final class JobOrderFactory {
                 .setMax(chunking.maxBytes())
                 .setNormalization(chunking.normalization());
         List<String> paths = NamedSourcePlanner.filePaths(pair.input());
-        for (String pattern : rules.exclude()) {
+        for (String pattern : queries.excludes(JobPlanner.clientOf(queries, job))) {
             Stream.concat(
                             anchorExclude(pair.input().location(), paths, pattern),
                             Stream.of(pattern)

@@ -9,6 +9,7 @@ import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.GroupResource;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
@@ -52,6 +53,11 @@ public final class MixedVersionGuard {
                                             .getOrDefault("sourcePath", "")
                                             .lines()
                                             .anyMatch(SourcePattern::isPattern)),
+                    // A leader of 0.3 would back up what the group excludes.
+                    new Feature(
+                            V0_4,
+                            Resource.Type.GROUP,
+                            anyField(List.of(GroupResource.EXCLUDE_KEY))),
                     new Feature(V0_3, Resource.Type.LINK, _ -> true),
                     // A node of 0.2 cannot read the policy.
                     new Feature(

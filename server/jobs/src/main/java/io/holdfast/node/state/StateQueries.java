@@ -251,6 +251,13 @@ public final class StateQueries {
                 name -> GroupResource.of(requireResource(Resource.Type.GROUP, name, client)));
     }
 
+    /** Returns a client's exclude patterns: its group's, then its own. The last match wins. */
+    public List<String> excludes(Client client) {
+        return Stream.concat(
+                        group(client).exclude().stream(), client.view().rules().exclude().stream())
+                .toList();
+    }
+
     /** Returns the schedule of a client's group, if it exists. */
     public Optional<ScheduleResource> schedule(Client client) {
         return schedulesByName.computeIfAbsent(

@@ -224,6 +224,21 @@ class JobPlannerTest {
     }
 
     @Test
+    void theExcludesOfAGroupPrecedeThoseOfItsClient() {
+        TestCluster cluster =
+                TestCluster.create()
+                        .set(TestCluster.GROUP, Map.of("exclude", "*.tmp\n/data/old"))
+                        .set(
+                                TestCluster.CRIT,
+                                Map.of("sourcePath", "/data", "exclude", "!keep.tmp"));
+        JobRecord job = cluster.backup(TestCluster.CRIT, 1);
+        JobOrder order =
+                JobOrderFactory.backupOrder(cluster.lookup(), job, context(TestCluster.FIRST));
+        assertThat(order.getBackup().getExcludeList())
+                .containsExactly("*.tmp", "/old", "!keep.tmp");
+    }
+
+    @Test
     void aPatternCountsFromEachSource() {
         List<String> both = List.of("/srv/a[1]", "/srv/b");
         assertThat(JobOrderFactory.anchorExclude("/srv", both, "!/tmp"))

@@ -80,6 +80,16 @@ class MixedVersionGuardTest {
     }
 
     @Test
+    void theExcludesOfAGroupWaitForTheLastNode() {
+        TestCluster cluster =
+                TestCluster.create().set(TestCluster.GROUP, Map.of("exclude", "*.tmp"));
+        StateCommand group =
+                put(cluster.state().resource(TestCluster.GROUP).orElseThrow().resource());
+        assertThatThrownBy(() -> mixed.requireSupported(group))
+                .hasMessageContaining("group 'daily': it needs 0.4");
+    }
+
+    @Test
     void aLockUntilExpiryWaitsForTheLastNode() {
         UUID id = new UUID(0x70, 1);
         TestCluster cluster = TestCluster.create().set(id, Map.of("lock", "P30D"));

@@ -65,7 +65,7 @@ public final class TestCluster {
     public static final UUID LOCAL_LINEAGE = new UUID(0x11, 1);
     public static final UUID CRIT = new UUID(0xc11, 1);
     public static final UUID NONCRIT = new UUID(0xc11, 2);
-    static final UUID GROUP = new UUID(0x64, 1);
+    public static final UUID GROUP = new UUID(0x64, 1);
     public static final UUID NIGHTLY = new UUID(0x5c, 1);
     static final UUID KEY = new UUID(0x6b, 1);
     public static final UUID DOMAIN = new UUID(0x6b, 2);
