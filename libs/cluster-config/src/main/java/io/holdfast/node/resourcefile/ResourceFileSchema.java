@@ -24,6 +24,7 @@ public final class ResourceFileSchema {
         schema.put("title", "The configuration of a Holdfast cluster");
         schema.put("type", "object");
         schema.put("properties", sections);
+        schema.put("patternProperties", Map.of("^" + ResourceYamlFile.IGNORED_PREFIX, true));
         schema.put("additionalProperties", false);
         return schema;
     }
@@ -41,7 +42,7 @@ public final class ResourceFileSchema {
                             field.isBoolean()
                                     ? "boolean"
                                     : field.isList() ? List.of("array", "string") : "string"));
-            if (field.required()) {
+            if (ClientDefaults.isRequired(kind, field)) {
                 required.add(field.key());
             }
         }

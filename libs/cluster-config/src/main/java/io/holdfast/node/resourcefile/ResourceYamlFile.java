@@ -3,12 +3,14 @@ package io.holdfast.node.resourcefile;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.common.config.YamlSection;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.Resource;
 import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +47,9 @@ import org.yaml.snakeyaml.nodes.Tag;
  * @param entries in the order of the file
  */
 public record ResourceYamlFile(List<Entry> entries) {
+    /** Top-level keys with this prefix hold anchors, as in a Compose file. */
+    static final String IGNORED_PREFIX = "x-";
+
     private static final int MAX_CHARS = 64 << 20;
     private static final int MAX_LINE_CHARS = 16 << 10;
     private static final int MAX_COMMENT_CHARS = 2000;
@@ -106,11 +111,39 @@ public record ResourceYamlFile(List<Entry> entries) {
                         parseEntry(kind, section, key, commentAbove(lines, section.lineOf(key))));
             }
         }
+        top.keys().stream().filter(key -> key.startsWith(IGNORED_PREFIX)).forEach(top::skip);
         top.reportUnknownKeys();
         if (!problems.isEmpty()) {
             throw new ConfigException(name, sortedByLine(problems));
         }
         return new ResourceYamlFile(entries);
+    }
+
+    /**
+     * Returns the file with the {@link ClientDefaults}. An existing client keeps its owner, so that the result does not depend on
+     * who applies the file.
+     *
+     * @param operator the owner of new clients
+     */
+    public ResourceYamlFile withClientDefaults(List<ResourceView> current, String operator) {
+        Map<String, String> owners = new HashMap<>();
+        current.stream()
+                .filter(view -> view.type().equals(Resource.Type.CLIENT.word()))
+                .forEach(client ->
+                        owners.put(client.name(), ClientResource.of(client.toResource()).owner()));
+        List<Entry> filled = new ArrayList<>();
+        for (Entry entry : entries) {
+            Map<String, String> values =
+                    entry.kind() == EditableResourceType.CLIENT
+                            ? ClientDefaults.addTo(
+                                    entry.values(),
+                                    entry.name(),
+                                    owners.getOrDefault(entry.name(), operator))
+                            : entry.values();
+            filled.add(
+                    new Entry(entry.kind(), entry.name(), values, entry.comment(), entry.line()));
+        }
+        return new ResourceYamlFile(filled);
     }
 
     /** Warnings about values that are valid but probably not meant: several sources written as one. */
@@ -178,7 +211,7 @@ public record ResourceYamlFile(List<Entry> entries) {
                                 body.list(
                                         field.key(), false, "a list of texts", v -> !v.isBlank())));
             } else if (!body.isBlank(field.key())) {
-                body.text(field.key(), field.required(), field.label())
+                body.text(field.key(), ClientDefaults.isRequired(kind, field), field.label())
                         .ifPresent(value -> values.put(field.key(), value));
             } else {
                 body.skip(field.key());

@@ -13,6 +13,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ResourceYamlFileTest {
@@ -263,6 +265,68 @@ class ResourceYamlFileTest {
         assertThatThrownBy(() -> plan(COMPANY, false))
                 .hasMessageContaining("'other-key', which it has; or 'main-key', to move it there");
         assertThat(plan(moved.replace("other-key", "main-key"), false).changes()).hasSize(1);
+    }
+
+    @Test
+    void aMergedKeyYieldsToAnOwnOneAndToAnEarlierMerge() throws ConfigException {
+        String text =
+                """
+                x-base: &base {source: [/etc], owner: it, group: all}
+                x-web: &web {<<: *base, group: web}
+                x-shop: &shop {group: shop, owner: sales, critical: true}
+                clients:
+                """
+                        + IntStream.range(0, 200)
+                                .mapToObj("  w%d: {source: /srv, <<: [*web, *shop]}\n"::formatted)
+                                .collect(Collectors.joining());
+        assertThat(ResourceYamlFile.parse("f", text).entries())
+                .hasSize(200)
+                .extracting(ResourceYamlFile.Entry::values)
+                .containsOnly(
+                        Map.of(
+                                "source",
+                                "/srv",
+                                "owner",
+                                "it",
+                                "group",
+                                "web",
+                                "critical",
+                                "true"));
+    }
+
+    @Test
+    void aWrongMergeIsToldWithItsLine() throws ConfigException {
+        assertThatThrownBy(() ->
+                        ResourceYamlFile.parse(
+                                "f",
+                                "x-a: &a {sorce: /etc}\nclients:\n  a: {<<: *a}\n  b: {<<: a}\n"))
+                .hasMessageContaining("f:1: clients.a.sorce: is an unknown key")
+                .hasMessageContaining("f:4: clients.b.<<: is a single value");
+        assertThat(
+                        ResourceYamlFile.parse("f", "clients:\n  a: &a {<<: *a, source: /etc}\n")
+                                .entries())
+                .as("one that merges itself")
+                .hasSize(1);
+    }
+
+    @Test
+    void aClientNeedsOnlyASourceAndKeepsItsOwner() throws ConfigException {
+        apply(plan(COMPANY.replace("\"sales: north #1\"", "standard"), false));
+        ResourceYamlFile file = ResourceYamlFile.parse("f", "clients:\n  web1: {source: /etc}\n");
+        apply(ApplyPlan.of("f", file.withClientDefaults(record, "ada"), record, false, ids));
+        assertThat(record.getLast().info())
+                .containsEntry("address", "web1:3456")
+                .containsEntry("owner", "ada")
+                .containsEntry("group", "standard");
+        assertThat(
+                        ApplyPlan.of(
+                                        "f",
+                                        file.withClientDefaults(record, "bob"),
+                                        record,
+                                        false,
+                                        ids)
+                                .changes())
+                .isEmpty();
     }
 
     @Test

@@ -4,7 +4,12 @@ import io.holdfast.standard.DurationParser;
 import io.holdfast.standard.FormatException;
 import java.io.StringReader;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +29,7 @@ import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
 
 /**
  * One mapping of a YAML document, read key by key. Errors are collected with their line numbers and parsing continues, so one pass
@@ -31,6 +37,9 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
  */
 public final class YamlSection {
     private static final int WRAP_COLUMN = 80;
+
+    /** Enough for several in each entry of a large fleet. An alias shares its node, and copies nothing. */
+    private static final int MAX_ALIASES = 100_000;
 
     private final String keyPrefix;
     private final int line;
@@ -57,23 +66,51 @@ public final class YamlSection {
         if (mapping == null) {
             return;
         }
+        // Depth first, so that a mapping's own keys win, and then those that it merges first.
+        Deque<MappingNode> pending = new ArrayDeque<>(List.of(mapping));
+        Set<MappingNode> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+        while (!pending.isEmpty()) {
+            MappingNode next = pending.pop();
+            if (seen.add(next)) {
+                addKeys(next).reversed().forEach(pending::push);
+            }
+        }
+    }
+
+    /** Adds the keys that are still absent, and returns the mappings that the merge key {@code <<} names. */
+    private List<MappingNode> addKeys(MappingNode mapping) {
+        List<MappingNode> merged = new ArrayList<>();
+        Map<String, Integer> ownLines = new HashMap<>();
         for (NodeTuple tuple : mapping.getValue()) {
             if (!(tuple.getKeyNode() instanceof ScalarNode key)) {
                 addProblem(lineOf(tuple.getKeyNode()), "a key must be a word");
                 continue;
             }
             String name = key.getValue();
-            if (values.putIfAbsent(name, tuple.getValueNode()) != null) {
+            Node value = tuple.getValueNode();
+            Integer first = ownLines.putIfAbsent(name, lineOf(key));
+            if (first != null) {
                 addProblem(
-                        lineOf(key),
-                        keyPrefix
-                                + name
-                                + ": appears twice; first in line "
-                                + linesByKey.get(name));
-            } else {
+                        lineOf(key), keyPrefix + name + ": appears twice; first in line " + first);
+            } else if (key.getTag().equals(Tag.MERGE)) {
+                for (Node item :
+                        value instanceof SequenceNode list ? list.getValue() : List.of(value)) {
+                    if (item instanceof MappingNode section) {
+                        merged.add(section);
+                    } else {
+                        addProblem(
+                                lineOf(key),
+                                keyPrefix
+                                        + "<<: is a "
+                                        + kind(item)
+                                        + "; expected the alias of a section, as in *defaults");
+                    }
+                }
+            } else if (values.putIfAbsent(name, value) == null) {
                 linesByKey.put(name, lineOf(key));
             }
         }
+        return merged;
     }
 
     /**
@@ -90,6 +127,7 @@ public final class YamlSection {
         LoaderOptions options = new LoaderOptions();
         options.setCodePointLimit(Math.max(1, text.length()));
         options.setNestingDepthLimit(10);
+        options.setMaxAliasesForCollections(MAX_ALIASES);
         Node root;
         try {
             root = new Yaml(options).compose(new StringReader(text));

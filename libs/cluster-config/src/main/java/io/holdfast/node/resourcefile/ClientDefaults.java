@@ -1,0 +1,28 @@
+package io.holdfast.node.resourcefile;
+
+import io.holdfast.node.init.ClusterFolderCreator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+
+/** The values of a client's mandatory fields that commands and files may omit. */
+public final class ClientDefaults {
+    public static final Set<String> KEYS = Set.of("address", "owner", "group");
+
+    private ClientDefaults() {}
+
+    /** Returns the fields, with a default for each of {@link #KEYS} that they lack. */
+    public static Map<String, String> addTo(Map<String, String> fields, String name, String owner) {
+        Map<String, String> all = new LinkedHashMap<>(fields);
+        all.putIfAbsent("address", name);
+        all.putIfAbsent("owner", owner);
+        all.putIfAbsent("group", ClusterFolderCreator.DEFAULT_GROUP);
+        return all;
+    }
+
+    /** Whether a file must have the field. */
+    static boolean isRequired(EditableResourceType kind, ResourceField field) {
+        return field.required()
+                && !(kind == EditableResourceType.CLIENT && KEYS.contains(field.key()));
+    }
+}
