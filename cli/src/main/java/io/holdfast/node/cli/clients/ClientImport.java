@@ -14,6 +14,7 @@ import io.holdfast.node.cli.enrolment.AgentEnroller;
 import io.holdfast.node.cli.enrolment.InvitationIssuer;
 import io.holdfast.node.cli.enrolment.InviteExpiryOption;
 import io.holdfast.node.cli.enrolment.JoinShellSnippet;
+import io.holdfast.node.cli.enrolment.NewClientKeys;
 import io.holdfast.node.cli.support.ChangeImpactPrinter;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
@@ -22,7 +23,6 @@ import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.init.AgentFolderCreator;
-import io.holdfast.node.init.DomainEnrolmentKey;
 import io.holdfast.node.resourcefile.ApplyPlan;
 import io.holdfast.node.resourcefile.ClientCsvFile;
 import io.holdfast.node.resourcefile.EditableResourceType;
@@ -56,8 +56,6 @@ import org.jspecify.annotations.Nullable;
  * since a token can be shown only once. Existing clients are skipped, so it can be rerun. Single use.
  */
 final class ClientImport {
-    private static final int BATCH_SIZE = 100;
-
     /** Certificates are requested concurrently because each waits for a disk write to the audit log. */
     private static final int MAX_CONCURRENT_REQUESTS = 8;
 
@@ -95,7 +93,6 @@ final class ClientImport {
     private final Options options;
     private final Done result =
             new Done(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
-    private final Map<String, DomainEnrolmentKey> enrolmentKeys = new HashMap<>();
     private final SecureRandom random = new SecureRandom();
 
     ClientImport(ClusterClient cluster, CommandOutput output, Options options) {
@@ -146,7 +143,7 @@ final class ClientImport {
                                     CliFormat.count(result.existing().size())));
             return ExitCode.DONE;
         }
-        loadEnrolmentKeys(clients, resources);
+        NewClientKeys keys = new NewClientKeys(cluster, clients, options.passphraseFile());
         boolean invites =
                 options.invite()
                         || rows.stream()
@@ -160,6 +157,7 @@ final class ClientImport {
         Saved<?> saved =
                 addInBatches(
                         clients,
+                        keys,
                         invites
                                 ? Optional.of(new InvitationIssuer(cluster, options.validity()))
                                 : Optional.empty());
@@ -237,40 +235,12 @@ final class ClientImport {
                 .toList();
     }
 
-    /** Loads each dedup domain's enrolment key only once, since that may prompt for the passphrase and takes a second. */
-    private void loadEnrolmentKeys(List<ResourceView> clients, List<ResourceView> resources)
-            throws IOException {
-        Set<String> used =
-                clients.stream()
-                        .map(client -> ClientResource.of(client.toResource()).domainKey())
-                        .collect(Collectors.toSet());
-        for (ResourceView key : resources) {
-            if (key.type().equals(Resource.Type.DOMAIN_KEY.word()) && used.contains(key.name())) {
-                enrolmentKeys.put(
-                        key.name(),
-                        AgentEnroller.enrolmentKey(
-                                cluster, key.toResource(), options.passphraseFile()));
-            }
-        }
-    }
-
-    private ClientKeys generateKeys(ResourceView client) {
-        return Objects.requireNonNull(
-                        enrolmentKeys.get(ClientResource.of(client.toResource()).domainKey()))
-                .createClientKeys(client.id(), random);
-    }
-
-    /** Runs in parallel, since key generation is most of the work. */
-    private Map<UUID, ClientKeys> generateKeys(List<ResourceView> clients) {
-        return clients.parallelStream()
-                .collect(Collectors.toMap(ResourceView::id, this::generateKeys));
-    }
-
-    private Saved<?> addInBatches(List<ResourceView> clients, Optional<InvitationIssuer> issuer)
+    private Saved<?> addInBatches(
+            List<ResourceView> clients, NewClientKeys keys, Optional<InvitationIssuer> issuer)
             throws IOException {
         Saved<?> saved = null;
         try (CommandOutput.Progress progress = output.progress()) {
-            for (List<ResourceView> batch : Lists.partition(clients, BATCH_SIZE)) {
+            for (List<ResourceView> batch : Lists.partition(clients, InvitationIssuer.BATCH_SIZE)) {
                 progress.show(
                         "Added "
                                 + CliFormat.count(result.added().size())
@@ -279,8 +249,8 @@ final class ClientImport {
                 try {
                     saved =
                             issuer.isPresent()
-                                    ? invite(issuer.get(), batch, progress)
-                                    : enrol(batch, progress);
+                                    ? invite(issuer.get(), batch, keys.generate(batch), progress)
+                                    : enrol(batch, keys.generate(batch), progress);
                 } catch (ApiException | IOException | CliException e) {
                     progress.note(
                             "%s. Repeat this for the others. Any from %s to %s that are then reported as existing need: holdfast client enrol NAME"
@@ -300,30 +270,23 @@ final class ClientImport {
     }
 
     private Saved<?> invite(
-            InvitationIssuer issuer, List<ResourceView> clients, CommandOutput.Progress progress)
+            InvitationIssuer issuer,
+            List<ResourceView> clients,
+            Map<UUID, ClientKeys> keys,
+            CommandOutput.Progress progress)
             throws IOException {
-        List<ResourceView> writes = new ArrayList<>();
-        List<JoinShellSnippet> lines = new ArrayList<>();
-        Map<UUID, ClientKeys> keys = generateKeys(clients);
-        for (ResourceView client : clients) {
-            InvitationIssuer.Draft draft =
-                    issuer.draft(
-                            client,
-                            Objects.requireNonNull(keys.get(client.id())),
-                            List.of(Site.LOCAL, Site.DR));
-            writes.addAll(draft.writes());
-            lines.addAll(draft.lines());
-        }
-        Saved<?> saved = cluster.putAll(writes);
+        Saved<List<JoinShellSnippet>> saved =
+                issuer.inviteAll(clients, keys, List.of(Site.LOCAL, Site.DR));
         printCsv(
                 progress,
-                "invitation,line",
-                lines.stream().map(line -> line.invitation() + "," + quoteCell(line.line())));
-        result.join().addAll(lines);
+                JoinShellSnippet.CSV_HEADER,
+                saved.result().stream().map(JoinShellSnippet::csvRow));
+        result.join().addAll(saved.result());
         return saved;
     }
 
-    private Saved<?> enrol(List<ResourceView> clients, CommandOutput.Progress progress)
+    private Saved<?> enrol(
+            List<ResourceView> clients, Map<UUID, ClientKeys> keys, CommandOutput.Progress progress)
             throws IOException {
         AgentFolderCreator enrolment =
                 new AgentFolderCreator(
@@ -333,7 +296,6 @@ final class ClientImport {
                         random);
         Instant now = InstantSource.system().instant();
         List<AgentFolderCreator.Agents> all = new ArrayList<>();
-        Map<UUID, ClientKeys> keys = generateKeys(clients);
         List<ResourceView> writes = new ArrayList<>();
         Saved<?> saved;
         try {

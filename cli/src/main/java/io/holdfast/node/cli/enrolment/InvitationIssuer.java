@@ -40,6 +40,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -47,6 +48,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Invites agents, nodes and operators: creates a token, encrypts a payload with it, and stores the invitation (ADR 12). */
 public final class InvitationIssuer {
+    /** The most clients to save in one request. */
+    public static final int BATCH_SIZE = 100;
+
     private final ClusterClient cluster;
     private final Duration validFor;
     private final RevocationLookup revocations;
@@ -129,11 +133,16 @@ public final class InvitationIssuer {
     /** A saved client and the join commands for its agents. */
     public record Agents(ResourceView client, List<JoinShellSnippet> join) {
         public String text() {
-            return join.stream().map(JoinShellSnippet::text).collect(Collectors.joining())
-                    + (Invitation.agentArchive().isPresent()
-                            ? ""
-                            : "This installation has no agent archive to serve: install the agent there first. From a checkout, end the command with: holdfast join\n");
+            return instructions(join);
         }
+    }
+
+    /** Returns agents' join commands, each with where to paste it. */
+    public static String instructions(List<JoinShellSnippet> join) {
+        return join.stream().map(JoinShellSnippet::text).collect(Collectors.joining())
+                + (Invitation.agentArchive().isPresent()
+                        ? ""
+                        : "This installation has no agent archive to serve: install the agent there first. From a checkout, end the command with: holdfast join\n");
     }
 
     /**
@@ -149,11 +158,26 @@ public final class InvitationIssuer {
         return saved.with(new Agents(saved.result().getFirst(), draft.lines()));
     }
 
+    /** Like {@link #inviteAgents}, for up to {@link #BATCH_SIZE} clients in one request. */
+    public Saved<List<JoinShellSnippet>> inviteAll(
+            List<ResourceView> clients, Map<UUID, ClientKeys> keys, List<Site> sites)
+            throws IOException {
+        List<ResourceView> writes = new ArrayList<>();
+        List<JoinShellSnippet> lines = new ArrayList<>();
+        for (ResourceView client : clients) {
+            Draft draft = draft(client, Objects.requireNonNull(keys.get(client.id())), sites);
+            writes.addAll(draft.writes());
+            lines.addAll(draft.lines());
+        }
+        return cluster.putAll(writes).with(lines);
+    }
+
     /** The resources to write, in order (a client, then its agents' invitations), and the resulting join commands. */
-    public record Draft(List<ResourceView> writes, List<JoinShellSnippet> lines) {}
+    private record Draft(List<ResourceView> writes, List<JoinShellSnippet> lines) {}
 
     /** Prepares the writes of {@link #inviteAgents} without saving them. */
-    public Draft draft(ResourceView current, ClientKeys keys, List<Site> sites) throws IOException {
+    private Draft draft(ResourceView current, ClientKeys keys, List<Site> sites)
+            throws IOException {
         ClientResource client = ClientResource.of(current.toResource());
         List<ResourceView> writes =
                 new ArrayList<>(

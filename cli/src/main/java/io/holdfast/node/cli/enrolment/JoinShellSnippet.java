@@ -25,6 +25,8 @@ import java.util.stream.Collectors;
  */
 public record JoinShellSnippet(
         String invitation, String where, String line, String token, String until) {
+    public static final String CSV_HEADER = "invitation,line";
+
     /** Returns the join command for a machine with Holdfast installed. */
     static String plainCommand(JoinToken token) {
         return "echo '"
@@ -96,6 +98,11 @@ public record JoinShellSnippet(
 
     private static String url(JoinToken token, Endpoint endpoint) {
         return "https://" + endpoint + "/join/" + token.invitation();
+    }
+
+    /** Returns the cells of {@link #CSV_HEADER}. */
+    public String csvRow() {
+        return invitation + ",\"" + line.replace("\"", "\"\"") + '"';
     }
 
     /** Returns the command with instructions for the user. */

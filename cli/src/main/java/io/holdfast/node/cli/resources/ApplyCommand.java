@@ -1,7 +1,8 @@
 package io.holdfast.node.cli.resources;
 
-import io.holdfast.chunk.ClientKeys;
+import com.google.common.collect.Lists;
 import io.holdfast.common.InputFiles;
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
@@ -10,6 +11,8 @@ import io.holdfast.node.cli.enrolment.AgentEnroller;
 import io.holdfast.node.cli.enrolment.DedupDomainAssigner;
 import io.holdfast.node.cli.enrolment.InvitationIssuer;
 import io.holdfast.node.cli.enrolment.InviteExpiryOption;
+import io.holdfast.node.cli.enrolment.JoinShellSnippet;
+import io.holdfast.node.cli.enrolment.NewClientKeys;
 import io.holdfast.node.cli.enrolment.UnprotectedKeyOption;
 import io.holdfast.node.cli.keys.KeyReleaseCommand;
 import io.holdfast.node.cli.monitoring.AlertCommand;
@@ -28,8 +31,6 @@ import io.holdfast.node.resourcefile.ApplyPlan.Change;
 import io.holdfast.node.resourcefile.ApplyPlan.Verb;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.resourcefile.ResourceYamlFile;
-import io.holdfast.standard.ClientResource;
-import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TextFiles;
 import java.io.IOException;
@@ -53,7 +54,8 @@ import picocli.CommandLine.Option;
         },
         footer = {
             "",
-            "Example: holdfast apply -f cluster.yaml --dry-run",
+            "Example: holdfast apply -f cluster.yaml --dry-run --exit-code",
+            "         holdfast apply -f fleet.yaml --invite --valid 1d --json > join.json",
             "         holdfast apply -f cluster.yaml"
         })
 public final class ApplyCommand extends ApiCommand {
@@ -68,6 +70,11 @@ public final class ApplyCommand extends ApiCommand {
 
     @Option(names = "--dry-run", description = "Show the changes without applying them.")
     private boolean dryRun;
+
+    @Option(
+            names = "--exit-code",
+            description = "With --dry-run: exit with 5 if the cluster differs from the file.")
+    private boolean exitsOnDrift;
 
     @Option(
             names = "--prune",
@@ -93,66 +100,107 @@ public final class ApplyCommand extends ApiCommand {
             description = "Print join commands for new clients instead of writing folders.")
     private boolean invite;
 
+    @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
+
     @Mixin private UnprotectedKeyOption unprotected = new UnprotectedKeyOption();
 
     @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
-    /** The JSON output. */
+    private final List<JoinShellSnippet> joinCommands = new ArrayList<>();
+    private final List<Path> folders = new ArrayList<>();
+
+    /**
+     * The JSON output.
+     *
+     * @param join the join commands of new clients
+     * @param agents the agent folders that were written
+     */
     private record Shown(
-            List<Change> changes, List<String> onlyInTheRecord, ForecastView forecast) {}
+            List<Change> changes,
+            List<String> onlyInTheRecord,
+            ForecastView forecast,
+            List<JoinShellSnippet> join,
+            List<String> agents) {}
+
+    private Shown shown(ApplyPlan plan, ForecastView forecast) {
+        return new Shown(
+                plan.changes(),
+                plan.others(),
+                forecast,
+                joinCommands,
+                folders.stream().map(Path::toString).toList());
+    }
+
+    private void checkOptions() {
+        if (exitsOnDrift && !dryRun) {
+            throw CliException.usage(
+                    "--exit-code needs --dry-run; nothing was changed.",
+                    "Add --dry-run, or omit --exit-code.");
+        }
+        if (!invite && spec.commandLine().getParseResult().hasMatchedOption("--valid")) {
+            throw CliException.usage(
+                    "--valid needs --invite; nothing was changed.",
+                    "Add --invite, or omit --valid.");
+        }
+        var _ = validity.duration();
+    }
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) throws Exception {
+        checkOptions();
         String name = file.toString().equals("-") ? "standard input" : file.toString();
         byte[] bytes = InputFiles.readOrStandardInput(file);
         TextFiles.encodingWarning(name, bytes).ifPresent(output::note);
         ResourceYamlFile parsed = ResourceYamlFile.parse(name, TextFiles.decode(bytes));
         parsed.warnings(name).forEach(output::note);
+        List<ResourceView> current = cluster.read(api -> api.resources(null));
         ApplyPlan plan =
                 ApplyPlan.of(
                         name,
-                        parsed,
-                        cluster.read(api -> api.resources(null)),
+                        parsed.withClientDefaults(current, cluster.context().operator()),
+                        current,
                         prune,
                         JobCommandSupport::newId);
         if (plan.isEmpty()) {
             output.result(
-                    new Shown(List.of(), plan.others(), ForecastView.NOTHING),
+                    shown(plan, ForecastView.NOTHING),
                     "Nothing to change: the configuration matches %s.\n%s"
                             .formatted(name, describeUnlisted(plan)));
             return ExitCode.DONE;
         }
         ChangeImpactPrinter impact = ChangeImpactPrinter.of(cluster, plan.toRequest());
-        String shown = formatChanges(plan) + describeUnlisted(plan);
+        String summary = formatChanges(plan) + describeUnlisted(plan);
         if (dryRun) {
             boolean refused = !impact.forecast().refused().isEmpty();
             String refusalLines =
                     refused ? "The cluster would refuse:\n" + impact.formatRefusals() : "";
             output.result(
-                    new Shown(plan.changes(), plan.others(), impact.forecast()),
-                    shown
+                    shown(plan, impact.forecast()),
+                    summary
                             + impact.formatWarnings()
                             + refusalLines
                             + formatTotals(plan, "Would be: ")
                             + " Nothing was changed.");
-            return refused ? ExitCode.REFUSED : ExitCode.DONE;
+            if (refused) {
+                return ExitCode.REFUSED;
+            }
+            return exitsOnDrift ? ExitCode.NEEDS_ATTENTION : ExitCode.DONE;
         }
-        output.note(shown.stripTrailing());
+        output.note(summary.stripTrailing());
         boolean moves = plan.changes().stream().anyMatch(DedupDomainAssigner::isMove);
         if (moves) {
             unprotected.requireDrOrAccepted(cluster);
         }
         impact.requireAccepted(cluster, confirmation, output);
-        List<Path> folders = new ArrayList<>();
         DedupDomainAssigner domains = new DedupDomainAssigner(cluster, passphraseFile);
         List<Change> changes = new ArrayList<>();
         for (Change change : plan.changes()) {
             changes.add(domains.withMove(change, unprotected));
         }
         plan = new ApplyPlan(changes, plan.others());
-        Saved<?> saved = applyPlan(cluster, plan, output, folders);
+        Saved<?> saved = applyPlan(cluster, plan, output);
         output.printSaved(
-                saved.with(new Shown(plan.changes(), plan.others(), impact.forecast())),
+                saved.with(shown(plan, impact.forecast())),
                 formatTotals(plan, "Done: ") + "\n" + nextSteps(plan, folders));
         return moves && KeyReleaseCommand.warnOfPending(cluster)
                 ? ExitCode.INCOMPLETE
@@ -162,11 +210,8 @@ public final class ApplyCommand extends ApiCommand {
     /**
      * Applies the plan in three steps. First come resources that others may refer to, and client removals, which free
      * addresses; then new clients with their agents; then the other removals.
-     *
-     * @param folders receives the folders of new agents
      */
-    private Saved<?> applyPlan(
-            ClusterClient cluster, ApplyPlan plan, CommandOutput output, List<Path> folders)
+    private Saved<?> applyPlan(ClusterClient cluster, ApplyPlan plan, CommandOutput output)
             throws IOException {
         List<Change> clients =
                 plan.changesOf(Verb.ADD).stream()
@@ -177,26 +222,19 @@ public final class ApplyCommand extends ApiCommand {
                         .filter(c -> c.verb() != Verb.REMOVE && !clients.contains(c))
                         .map(Change::resource)
                         .toList();
+        List<ResourceView> added =
+                clients.stream().map(c -> ResourceView.of(c.resource().toResource(), 0)).toList();
+        NewClientKeys keys = new NewClientKeys(cluster, added, passphraseFile);
         List<java.util.UUID> first = removedIds(plan, true);
         List<Saved<?>> saved = new ArrayList<>();
         if (!put.isEmpty() || !first.isEmpty()) {
             saved.add(cluster.write(api -> api.change(new Requests.Changes(put, first))));
         }
-        List<Resource> keys =
-                cluster.resources(Resource.Type.DOMAIN_KEY).stream()
-                        .map(ResourceView::toResource)
-                        .toList();
-        try (CommandOutput.Progress progress = output.progress()) {
-            int done = 0;
-            for (Change client : clients) {
-                progress.show(
-                        "Client %s: %s of %s"
-                                .formatted(client.resource().name(), ++done, clients.size()));
-                AgentEnroller.Enrolled enrolled =
-                        enrol(cluster, client.resource().toResource(), keys, progress);
-                saved.add(enrolled.stored());
-                folders.addAll(enrolled.folders());
-            }
+        if (!added.isEmpty()) {
+            saved.addAll(
+                    invite
+                            ? inviteAgents(cluster, added, keys, output)
+                            : writeAgentFolders(cluster, added, keys, output));
         }
         List<java.util.UUID> removed = removedIds(plan, false);
         if (!removed.isEmpty()) {
@@ -212,32 +250,59 @@ public final class ApplyCommand extends ApiCommand {
                 .toList();
     }
 
-    private AgentEnroller.Enrolled enrol(
+    private List<Saved<?>> inviteAgents(
             ClusterClient cluster,
-            Resource client,
-            List<Resource> keys,
-            CommandOutput.Progress progress)
+            List<ResourceView> clients,
+            NewClientKeys keys,
+            CommandOutput output)
             throws IOException {
-        String wanted = ClientResource.of(client).domainKey();
-        Resource key =
-                keys.stream()
-                        .filter(k -> k.name().equals(wanted))
-                        .findFirst()
-                        .orElseThrow(() ->
-                                CliException.failed(
-                                        "There is no domain key " + wanted + ".",
-                                        "Use an existing key as the client's domainKey."));
-        ResourceView added = ResourceView.of(client, 0);
-        ClientKeys first = AgentEnroller.createInitialKeys(cluster, client, key, passphraseFile);
-        if (!invite) {
-            return AgentEnroller.enrol(cluster, clusterDir, added, first);
+        InvitationIssuer issuer = new InvitationIssuer(cluster, validity);
+        List<Saved<?>> saved = new ArrayList<>();
+        try (CommandOutput.Progress progress = output.progress()) {
+            for (List<ResourceView> batch : Lists.partition(clients, InvitationIssuer.BATCH_SIZE)) {
+                progress.show(
+                        "Added %s of %s clients"
+                                .formatted(
+                                        saved.size() * InvitationIssuer.BATCH_SIZE,
+                                        clients.size()));
+                Saved<List<JoinShellSnippet>> invited =
+                        issuer.inviteAll(batch, keys.generate(batch), List.of(Site.LOCAL, Site.DR));
+                saved.add(invited);
+                joinCommands.addAll(invited.result());
+                if (!output.isJson()) {
+                    // Print now: a token cannot be shown again, and the next batch may fail.
+                    progress.note(InvitationIssuer.instructions(invited.result()));
+                }
+            }
+        } catch (ApiException | IOException | CliException e) {
+            if (output.isJson() && !joinCommands.isEmpty()) {
+                output.note(
+                        "The join commands of the clients that were added are not shown. For new ones: holdfast client enrol --from FILE");
+            }
+            throw e;
         }
-        Saved<InvitationIssuer.Agents> invited =
-                new InvitationIssuer(cluster, new InviteExpiryOption())
-                        .inviteAgents(added, first, List.of(Site.LOCAL, Site.DR));
-        // Print now: a token cannot be shown again, and the next client may fail.
-        progress.note(invited.result().text());
-        return new AgentEnroller.Enrolled(invited.with(invited.result().client()), List.of());
+        return saved;
+    }
+
+    private List<Saved<?>> writeAgentFolders(
+            ClusterClient cluster,
+            List<ResourceView> clients,
+            NewClientKeys keys,
+            CommandOutput output)
+            throws IOException {
+        List<Saved<?>> saved = new ArrayList<>();
+        try (CommandOutput.Progress progress = output.progress()) {
+            for (ResourceView client : clients) {
+                progress.show(
+                        "Client %s: %s of %s"
+                                .formatted(client.name(), saved.size() + 1, clients.size()));
+                AgentEnroller.Enrolled enrolled =
+                        AgentEnroller.enrol(cluster, clusterDir, client, keys.generate(client));
+                saved.add(enrolled.stored());
+                folders.addAll(enrolled.folders());
+            }
+        }
+        return saved;
     }
 
     /** Formats a change, as in {@code ~ client db1: group sales -> gold}. */

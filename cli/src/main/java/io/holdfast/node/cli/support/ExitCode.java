@@ -17,7 +17,7 @@ public final class ExitCode {
     /** The outcome is unknown, so check before retrying. Also used for a backup that is complete but not green yet. */
     public static final int UNKNOWN = 4;
 
-    /** Only from {@code status}: the command succeeded, but the cluster needs attention. */
+    /** The command succeeded, but the cluster needs attention ({@code status}), or differs from a file ({@code apply --exit-code}). */
     public static final int NEEDS_ATTENTION = 5;
 
     /** The command finished but skipped some items, which the output or the job's log lists. */
