@@ -84,10 +84,22 @@ public final class ClientKeys {
             byte[] domainSecret,
             PublicKey recoveryKey,
             SecureRandom random) {
+        return create(domain, client, domainSecret, recoveryKey, 1, random);
+    }
+
+    /** Creates keys whose only client secret has this epoch. They open no backup of an earlier epoch. */
+    public static ClientKeys create(
+            UUID domain,
+            UUID client,
+            byte[] domainSecret,
+            PublicKey recoveryKey,
+            int epoch,
+            SecureRandom random) {
         requireSecretLength(domainSecret.length);
+        byte[] secret = newSecret(random);
         TreeMap<Integer, byte[]> clientSecrets = new TreeMap<>();
-        clientSecrets.put(1, newSecret(random));
-        byte[] slot = recoverySlot(client, clientSecrets.get(1), recoveryKey, random);
+        clientSecrets.put(epoch, secret);
+        byte[] slot = recoverySlot(client, secret, recoveryKey, random);
         return new ClientKeys(domain, client, domainSecret.clone(), clientSecrets, slot);
     }
 

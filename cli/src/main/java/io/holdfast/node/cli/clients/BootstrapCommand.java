@@ -1,8 +1,10 @@
 package io.holdfast.node.cli.clients;
 
+import io.holdfast.chunk.ClientKeys;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.enrolment.AgentEnroller;
+import io.holdfast.node.cli.enrolment.ExistingClientKeys;
 import io.holdfast.node.cli.enrolment.InvitationIssuer;
 import io.holdfast.node.cli.enrolment.InviteExpiryOption;
 import io.holdfast.node.cli.enrolment.JoinShellSnippet;
@@ -65,7 +67,7 @@ public final class BootstrapCommand {
             name = "build",
             description = {
                 "Write one executable with the agent, its runtime and a one-time token. The machine needs no Java. Methods, and newer agents, arrive by push.",
-                "With --source it adds the client, as 'client add' does. For a client that exists it asks for the passphrase.",
+                "With --source it adds the client, as 'client add' does. For a client that has joined before, it asks for the passphrase.",
                 "A stand-in (the client's replacement at DR) gets a file of its own, with '-dr' in its name."
             },
             footer = {
@@ -167,7 +169,7 @@ public final class BootstrapCommand {
             }
         }
 
-        /** Loads an existing client without affecting its running agents. Only a revoked client gets a new secret. */
+        /** Loads an existing client without affecting its running agents. Only a revoked client, or one that never joined, gets a new secret. */
         private ClientCommand.ClientWithKeys existingClient(ClusterClient cluster)
                 throws IOException {
             ResourceView view =
@@ -177,14 +179,19 @@ public final class BootstrapCommand {
                                             "There is no client " + name + ".",
                                             "To add it, specify what to back up: --source /srv"));
             Resource client = view.toResource();
-
+            Optional<ClientKeys> unused =
+                    passphraseFile == null
+                            ? new ExistingClientKeys(cluster).replaceIfUnused(client)
+                            : Optional.empty();
             return new ClientCommand.ClientWithKeys(
                     view,
-                    AgentEnroller.keysFromPassphrase(
-                            cluster,
-                            client,
-                            passphraseFile,
-                            RevokeSupport.isRevoked(cluster, client)));
+                    unused.isPresent()
+                            ? unused.get()
+                            : AgentEnroller.keysFromPassphrase(
+                                    cluster,
+                                    client,
+                                    passphraseFile,
+                                    RevokeSupport.isRevoked(cluster, client)));
         }
     }
 

@@ -1,7 +1,6 @@
 package io.holdfast.node.cli.enrolment;
 
 import io.holdfast.chunk.ClientKeys;
-import io.holdfast.chunk.RecoveryKey;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
@@ -13,10 +12,7 @@ import io.holdfast.node.cli.support.DomainKeySupport;
 import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.node.init.AgentFolderCreator;
-import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.DomainEnrolmentKey;
-import io.holdfast.node.init.DomainKeyOpener;
-import io.holdfast.node.init.EscrowedClientSecrets;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Endpoint;
@@ -31,8 +27,8 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -119,27 +115,10 @@ public final class AgentEnroller {
             boolean rotate,
             String consequence)
             throws IOException {
-        Resource domainKey =
-                new DedupDomainAssigner(cluster, null)
-                        .requireKey(ClientResource.of(client).domainKey());
-        DomainKeyResource key = DomainKeyResource.of(domainKey);
-        try {
-            DomainKeyOpener keys = DomainKeySupport.opener(cluster, passphrase);
-            List<RecoveryKey> former = new ArrayList<>();
-            for (DomainKeyResource other :
-                    cluster.resources(Resource.Type.DOMAIN_KEY, DomainKeyResource::of)) {
-                if (DedupDomainMoveFields.hasLeft(client, other.domain())) {
-                    former.add(keys.open(other).recoveryKey());
-                }
-            }
-            return EscrowedClientSecrets.recoverKeys(
-                    client, key.domain(), keys.open(key), former, rotate, new SecureRandom());
-        } catch (WrongPassphrase e) {
-            throw CliException.failed(
-                    "The passphrase does not open domain key %s; %s."
-                            .formatted(domainKey.name(), consequence),
-                    "Use a current passphrase of the cluster.");
-        }
+        return Objects.requireNonNull(
+                new ExistingClientKeys(cluster)
+                        .unlock(List.of(client), passphrase, rotate, consequence)
+                        .get(client.id()));
     }
 
     /**

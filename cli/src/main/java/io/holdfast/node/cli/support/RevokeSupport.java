@@ -88,7 +88,11 @@ public final class RevokeSupport {
 
     /** Whether a client was revoked, and none of its agents has joined since. */
     public static boolean isRevoked(ClusterClient cluster, Resource client) {
-        return RevokeSupport.fetchRevocations(cluster)
+        return isRevoked(fetchRevocations(cluster), client);
+    }
+
+    public static boolean isRevoked(RevocationLookup revocations, Resource client) {
+        return revocations
                 .revokedUntil(PeerIdentity.AGENT_ROLE + "/" + client.id())
                 .filter(until -> AgentPublicKey.areAllRevoked(client, until))
                 .isPresent();

@@ -86,6 +86,17 @@ public final class DomainEnrolmentKey {
         return ClientKeys.create(domain, client, secret, recoveryKey, random);
     }
 
+    /** Creates keys with a new secret for an existing client. Its earlier secrets stay in escrow, and these keys lack them. */
+    public ClientKeys createNextKeys(Resource client, SecureRandom random) {
+        return ClientKeys.create(
+                domain,
+                client.id(),
+                secret,
+                recoveryKey,
+                EscrowedClientSecrets.nextEpoch(client),
+                random);
+    }
+
     /** Creates the signed order that moves a client's agents into this domain. */
     public DomainMove createMoveOrder(
             Resource client,

@@ -34,6 +34,22 @@ public final class EscrowedClientSecrets {
         return secrets;
     }
 
+    /** Returns an epoch above all recorded ones, with a gap below it for each merged secret. */
+    static int nextEpoch(Resource client) {
+        int highest = 0;
+        int merged = 0;
+        for (String field : secretFields(client).keySet()) {
+            if (field.startsWith(SECRET_PREFIX)) {
+                highest =
+                        Math.max(
+                                highest, Integer.parseInt(field.substring(SECRET_PREFIX.length())));
+            } else {
+                merged++;
+            }
+        }
+        return highest + merged + 1;
+    }
+
     /** Returns {@code ours} with the secrets of another version of the same client, too. */
     public static Resource union(Resource ours, Resource theirs) {
         Map<String, String> known = secretFields(ours);
