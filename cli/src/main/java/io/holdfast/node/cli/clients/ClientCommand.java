@@ -17,7 +17,7 @@ import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.ResourceFieldOptions;
 import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.node.cli.support.RevokeSupport;
-import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.node.resourcefile.ClientDefaults;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.BooleanParser;
@@ -32,7 +32,6 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.Stack;
 import java.util.UUID;
@@ -53,7 +52,7 @@ import picocli.CommandLine.Parameters;
         description = "Clients: the systems whose data is backed up.",
         subcommands = {
             ClientCommand.Add.class,
-            ClientCommand.Enrol.class,
+            ClientEnrolCommand.class,
             ClientCommand.Revoke.class,
             ClientCommand.Retire.class,
             ClientRenameCommand.class,
@@ -73,13 +72,7 @@ public final class ClientCommand {
     /** Fills in the defaults of a new client's fields. */
     static Map<String, String> withDefaults(
             Map<String, String> fields, String name, ClusterClient cluster) {
-        fields.putIfAbsent("address", name);
-        if (BooleanParser.tryParse(fields.getOrDefault(BackupRules.SYSTEM_KEY, "")).orElse(false)) {
-            fields.putIfAbsent("source", "/");
-        }
-        fields.putIfAbsent("owner", cluster.context().operator());
-        fields.putIfAbsent("group", ClusterFolderCreator.DEFAULT_GROUP);
-        return fields;
+        return ClientDefaults.addTo(fields, name, cluster.context().operator());
     }
 
     @Command(
@@ -199,10 +192,7 @@ public final class ClientCommand {
         /** Adds the client fields as options. Those with a default are optional. */
         public static void addFields(CommandSpec command) {
             ResourceFieldOptions.add(
-                    command,
-                    EditableResourceType.CLIENT,
-                    true,
-                    Set.of("address", "owner", "group", "source"));
+                    command, EditableResourceType.CLIENT, true, ClientDefaults.KEYS);
         }
 
         private static ClientResource clientFromOptions(
@@ -355,113 +345,6 @@ public final class ClientCommand {
 
     private static List<Endpoint> addresses(ClientResource client) {
         return Stream.concat(Stream.of(client.address()), client.drAddress().stream()).toList();
-    }
-
-    @Command(
-            name = "enrol",
-            description = {
-                "Issue new join commands and a new secret for a client, after a revocation or an expired invitation. The old keys stay valid unless revoked.",
-                "With --site or --dr-address: for one agent only; the other is unaffected."
-            },
-            footer = {
-                "",
-                "Example: holdfast client enrol crit --passphrase-file passphrase.txt",
-                "         holdfast client enrol db1 --dr-address db1.dr.example"
-            })
-    static final class Enrol extends ApiCommand {
-        @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
-        private String name = "";
-
-        @Option(
-                names = "--cluster-dir",
-                paramLabel = "DIR",
-                description = "Where the folders are made. Default: from the context.")
-        private @Nullable Path clusterDir;
-
-        @Option(
-                names = "--passphrase-file",
-                paramLabel = "FILE",
-                description = "First line: the passphrase that opens the data key. Default: ask.")
-        private @Nullable Path passphraseFile;
-
-        @Option(
-                names = "--site",
-                paramLabel = "SITE",
-                description = "Only its agent at local, or at dr.")
-        private @Nullable String site;
-
-        @Option(
-                names = "--dr-address",
-                paramLabel = "HOST[:PORT]",
-                description = "Add a stand-in (its replacement at DR) at this address.")
-        private @Nullable String drAddress;
-
-        @Option(
-                names = "--folder",
-                description =
-                        "Write the folders of all its agents here, instead of printing join commands.")
-        private boolean writeFolders;
-
-        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
-
-        /** Returns the single site that the options select; empty for both. */
-        private Optional<Site> selectedSite(ClusterClient cluster, Resource client) {
-            if (site == null && drAddress == null) {
-                return Optional.empty();
-            }
-            Site one = site == null ? Site.DR : Site.ofWord(site);
-            if (writeFolders || one == Site.WITNESS || (one == Site.LOCAL && drAddress != null)) {
-                throw CliException.usage(
-                        "These options cannot be combined.",
-                        "Give one of --site local, --site dr, --dr-address and --folder.");
-            }
-            if (one == Site.DR && ClientResource.of(client).drAddress().isEmpty()) {
-                throw CliException.usage(
-                        "Client " + client.name() + " has no address at DR.",
-                        "Give it one with --dr-address.");
-            }
-            if (RevokeSupport.isRevoked(cluster, client)) {
-                throw CliException.refused(
-                        "Client " + client.name() + " was revoked: its secret may be compromised.",
-                        "Give all its agents a new one: holdfast client enrol " + client.name());
-            }
-            return Optional.of(one);
-        }
-
-        @Override
-        public int run(ClusterClient cluster, CommandOutput output) throws Exception {
-            ResourceView read = ResourceLookup.requireClient(cluster, name);
-            if (drAddress != null) {
-                read = read.with("drAddress", EditableResourceType.withAgentPort(drAddress));
-            }
-            Resource client = read.toResource();
-
-            Optional<Site> only = selectedSite(cluster, client);
-            ClientKeys keys =
-                    AgentEnroller.keysFromPassphrase(
-                            cluster, client, passphraseFile, only.isEmpty());
-            if (!writeFolders) {
-                Saved<InvitationIssuer.Agents> invited =
-                        new InvitationIssuer(cluster, validity)
-                                .inviteAgents(read, keys, only.map(List::of).orElse(BOTH_SITES));
-                output.printSaved(
-                        invited,
-                        invited.result().text()
-                                + (invited.result().join().size() > 1
-                                        ? "Run both: an agent with the old secret cannot read what the other backs up with the new one.\n"
-                                        : ""));
-                return ExitCode.DONE;
-            }
-            AgentEnroller.Enrolled enrolled = AgentEnroller.enrol(cluster, clusterDir, read, keys);
-            output.printSaved(
-                    enrolled.stored()
-                            .with(enrolled.folders().stream().map(Path::toString).toList()),
-                    "Client "
-                            + client.name()
-                            + " is re-enrolled. "
-                            + AgentEnroller.startInstructions(enrolled.folders()));
-            return ExitCode.DONE;
-        }
     }
 
     @Command(

@@ -1,5 +1,7 @@
 package io.holdfast.node.resourcefile;
 
+import io.holdfast.standard.BackupRules;
+import io.holdfast.standard.BooleanParser;
 import io.holdfast.node.init.ClusterFolderCreator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -7,16 +9,19 @@ import java.util.Set;
 
 /** The values of a client's mandatory fields that commands and files may omit. */
 public final class ClientDefaults {
-    public static final Set<String> KEYS = Set.of("address", "owner", "group");
+    public static final Set<String> KEYS = Set.of("address", "owner", "group", "source");
 
     private ClientDefaults() {}
 
-    /** Returns the fields, with a default for each of {@link #KEYS} that they lack. */
+    /** Returns the fields, with a default for each of {@link #KEYS} that they lack. Only a system has a default source. */
     public static Map<String, String> addTo(Map<String, String> fields, String name, String owner) {
         Map<String, String> all = new LinkedHashMap<>(fields);
         all.putIfAbsent("address", name);
         all.putIfAbsent("owner", owner);
         all.putIfAbsent("group", ClusterFolderCreator.DEFAULT_GROUP);
+        if (BooleanParser.tryParse(all.getOrDefault(BackupRules.SYSTEM_KEY, "")).orElse(false)) {
+            all.putIfAbsent("source", "/");
+        }
         return all;
     }
 

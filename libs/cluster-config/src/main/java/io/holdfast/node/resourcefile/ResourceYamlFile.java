@@ -217,6 +217,9 @@ public record ResourceYamlFile(List<Entry> entries) {
                 body.skip(field.key());
             }
         }
+        if (kind == EditableResourceType.CLIENT && !ClientDefaults.addTo(values, key, "").containsKey("source")) {
+            body.addProblem("source", "is missing; expected PATH..., or 'system: true'");
+        }
         if (body.keys().contains("region")) {
             body.text("region", false, "a region or department")
                     .ifPresent(value -> values.put("region", value));

@@ -330,6 +330,14 @@ class ResourceYamlFileTest {
     }
 
     @Test
+    void onlyASystemHasADefaultSource() throws ConfigException {
+        ResourceYamlFile file = ResourceYamlFile.parse("f", "clients:\n  a: {system: true}\n");
+        assertThat(file.withClientDefaults(record, "ada").entries().getFirst().values()).containsEntry("source", "/");
+        assertThatThrownBy(() -> ResourceYamlFile.parse("f", "clients:\n  a: {system: false}\n"))
+                .hasMessageContaining("f:2: clients.a.source: is missing");
+    }
+
+    @Test
     void theSchemaKnowsEachField() {
         String schema = ResourceFileSchema.build().toString();
         for (EditableResourceType kind : EditableResourceType.values()) {
