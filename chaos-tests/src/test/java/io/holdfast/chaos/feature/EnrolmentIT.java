@@ -17,7 +17,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -141,6 +143,105 @@ class EnrolmentIT {
         join(ask("node enrol d1" + passphrase), dr);
         assertThat(Files.readString(key)).isNotEqualTo(before);
         assertThat(dr.resolve("nodes/d1/data/role.json")).content().contains("ACTIVE");
+    }
+
+    @Test
+    void aFleetIsInvitedFromAFileAndAgainWithoutThePassphrase() throws Exception {
+        AotTraining.prepare(System.out::println);
+        processes = new ClusterProcesses(temp.resolve("logs"), () -> {});
+        installation = new Installation(temp);
+        Path local = temp.resolve("local");
+        passphrase =
+                " --passphrase-file "
+                        + Files.writeString(temp.resolve("passphrase"), "correct horse\n");
+        done("init " + local + " --name acme --local 127.61.1.1" + passphrase);
+        context = local.resolve("operator/context.json");
+        new EmbeddedLauncher(processes, local).startServer("l1");
+        await("key list", "main-key");
+        Path source = Files.createDirectory(temp.resolve("source"));
+        for (String name : List.of("plan", "scratch.tmp", "keep.tmp")) {
+            Files.writeString(source.resolve(name), name);
+        }
+        StringBuilder fleet =
+                new StringBuilder(
+                        """
+                        x-web: &web {source: %s, group: web}
+                        groups:
+                          web: {schedule: nightly, policy: keep-35-days, device: backup-media, exclude: ['*.tmp']}
+                        clients:
+                          w0: {<<: *web, address: 127.61.1.2, exclude: ['!keep.tmp']}
+                          w1: {<<: *web, drAddress: w1.dr.example}
+                        """
+                                .formatted(source));
+        IntStream.range(2, 120).forEach(i -> fleet.append("  w" + i + ": {<<: *web}\n"));
+        String apply = "apply -f " + Files.writeString(temp.resolve("fleet.yaml"), fleet);
+
+        assertThat(asked(apply + " --dry-run").exit()).isZero();
+        assertThat(asked(apply + " --dry-run --exit-code").exit()).isEqualTo(5);
+        for (String wrong : List.of(" --exit-code", " --valid 1d", " --invite --valid 8d")) {
+            assertThat(asked(apply + wrong).exit()).as(wrong).isEqualTo(2);
+        }
+        assertThat(ask("group list").findValuesAsText("name")).containsExactly("standard");
+        CliDriver.Result applied = asked(apply + " --invite --valid 2d --json");
+        assertThat(applied.err()).doesNotContain("holdfast1.");
+        JsonNode first = new ObjectMapper().readTree(applied.out()).at("/result/join");
+        assertThat(first).as(applied.err()).hasSize(121);
+        assertThat(Instant.parse(first.get(0).get("until").asText()))
+                .isAfter(Instant.now().plus(Duration.ofDays(1)));
+        assertThat(asked(apply + " --dry-run --exit-code").exit()).isZero();
+        assertThat(asked("group set web --exclude *.{a,b}").err())
+                .contains("Refused group web", "braces");
+
+        // The new invitations replace the first ones, and their secret is in escrow.
+        String enrol =
+                "client enrol --from " + Files.writeString(temp.resolve("names"), "w0\nw1\n");
+        JsonNode second = ask(enrol).at("/result/join");
+        assertThat(second.findValuesAsText("invitation"))
+                .containsExactly("client/w0/local", "client/w1/local", "client/w1/dr");
+        assertThat(say(joining(first.get(0), temp.resolve("late"))).exit()).isEqualTo(3);
+        paste(second.get(0), "w0", 0);
+        ask("backup w0");
+        ask("restore w0:" + source + " --target " + temp.resolve("back"));
+        assertThat(temp.resolve("back").toFile().list())
+                .containsExactlyInAnyOrder("plan", "keep.tmp");
+        assertThat(asked("cat w0:" + source + "/plan" + passphrase).exit()).isZero();
+
+        // Only this token, on this machine, counts as having joined.
+        Path agents = temp.resolve("w0/agents");
+        assertThat(say(joining(second.get(0), agents)).exit()).isEqualTo(3);
+        assertThat(done(joining(second.get(0), agents) + " --if-needed").get("client").asText())
+                .isEqualTo("w0");
+        assertThat(say(joining(first.get(0), agents) + " --if-needed").exit()).isEqualTo(3);
+        assertThat(say(joining(second.get(0), temp.resolve("late")) + " --if-needed").exit())
+                .isEqualTo(3);
+
+        // A secret that an agent, another invitation or a backup depends on is not replaced.
+        new ProcessBuilder("tar", "-cf", "old.tar", "source")
+                .directory(temp.toFile())
+                .start()
+                .waitFor();
+        ask("import tar " + temp.resolve("old.tar") + " --client w2" + passphrase);
+        for (String needed :
+                List.of("w0", "w1 --site local", "w2", "w3 --dr-address w3.dr.example")) {
+            assertThat(asked("client enrol " + needed).err())
+                    .as(needed)
+                    .contains("A passphrase is needed");
+        }
+        assertThat(asked(enrol).err()).contains("the keys of w0.");
+        assertThat(
+                        asked(enrol + " --site local" + passphrase)
+                                .out()
+                                .lines()
+                                .map(row -> row.split(",", 2)[0]))
+                .containsExactly("invitation", "client/w0/local", "client/w1/local");
+        ask("client enrol w3 --site local");
+        Files.writeString(temp.resolve("names"), "w4\nnobody\n");
+        assertThat(asked(enrol).err()).contains("There is no client nobody; none was enrolled");
+        assertThat(asked(enrol + " --sight local").exit()).isEqualTo(2);
+    }
+
+    private CliDriver.Result asked(String command) {
+        return say(command + " --context " + context);
     }
 
     private String paste(JsonNode invited, String machine, int exit) throws Exception {

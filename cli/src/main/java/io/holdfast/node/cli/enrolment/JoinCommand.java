@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -58,6 +59,12 @@ public final class JoinCommand implements Callable<Integer> {
     @Option(names = "--no-start", description = "For an agent: only write its folder.")
     private boolean noStart;
 
+    @Option(
+            names = "--if-needed",
+            description =
+                    "For an agent: do nothing, and exit with 0, if this token has already worked here.")
+    private boolean ifNeeded;
+
     @Mixin private JsonOption json = new JsonOption();
 
     private JoinToken readToken() throws IOException {
@@ -82,12 +89,13 @@ public final class JoinCommand implements Callable<Integer> {
         JoinToken token = readToken();
         try {
             if (token.role().equals(PeerIdentity.AGENT_ROLE)) {
+                Path agentsDir = dirOrDefault(AgentJoinCommand.defaultAgentsDir());
+                Optional<AgentJoinCommand.Joined> earlier =
+                        ifNeeded ? AgentJoinCommand.findJoined(token, agentsDir) : Optional.empty();
                 AgentJoinCommand.Joined joined =
-                        AgentJoinCommand.join(
-                                token,
-                                dirOrDefault(AgentJoinCommand.defaultAgentsDir()),
-                                !noStart,
-                                output::note);
+                        earlier.isPresent()
+                                ? earlier.get()
+                                : AgentJoinCommand.join(token, agentsDir, !noStart, output::note);
                 output.result(joined.toJsonFields(), joined.toDisplayText());
                 return joined.exitCode();
             }

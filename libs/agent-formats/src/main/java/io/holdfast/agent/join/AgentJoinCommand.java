@@ -26,6 +26,7 @@ import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -42,17 +43,22 @@ import java.util.stream.Collectors;
 public final class AgentJoinCommand {
     private static final String USAGE =
             """
-            Usage: holdfast-agent join [--dir DIR] [--no-start] [--json]
+            Usage: holdfast-agent join [--dir DIR] [--no-start] [--if-needed] [--json]
             Joins a cluster as a client's agent, with the token on standard input, and starts the agent.
               --dir DIR    Its folder is DIR/NAME. Default: $HOLDFAST_AGENT_DIR, then /var/lib/holdfast-agent
                            for root, and ~/.local/state/holdfast-agent for others.
               --no-start   Only write the folder.
+              --if-needed  Do nothing, and exit with 0, if this token has already worked here.
               --json       Print one JSON value on stdout.
             Exit codes: 0 done, 1 failed, 2 usage, 3 token refused, 4 outcome unknown: repeat it here,
             6 it runs, and the cluster does not reach it.
 
             Example: holdfast-agent join < token.txt
             """;
+
+    /** The file in an agent's folder that has the digest of the token with which it last joined, and then the client's name. */
+    private static final String JOINED_FILE = "joined";
+
     private static final int EXIT_USAGE = 2;
     private static final int EXIT_UNREACHABLE = 6;
 
@@ -95,6 +101,7 @@ public final class AgentJoinCommand {
         }
         boolean json = rest.remove("--json");
         boolean start = !rest.remove("--no-start");
+        boolean ifNeeded = rest.remove("--if-needed");
         if (!rest.isEmpty()
                 && (rest.size() != 2
                         || !rest.getFirst().equals("--dir")
@@ -106,12 +113,13 @@ public final class AgentJoinCommand {
             if (System.console() != null) {
                 err.print("Token: ");
             }
+            JoinToken token = JoinToken.read(in);
+            Path agentsDir = rest.isEmpty() ? defaultAgentsDir() : Path.of(rest.getLast());
+            Optional<Joined> earlier = ifNeeded ? findJoined(token, agentsDir) : Optional.empty();
             Joined joined =
-                    join(
-                            JoinToken.read(in),
-                            rest.isEmpty() ? defaultAgentsDir() : Path.of(rest.getLast()),
-                            start,
-                            err::println);
+                    earlier.isPresent()
+                            ? earlier.get()
+                            : join(token, agentsDir, start, err::println);
             out.println(
                     json ? Json.strings(joined.toJsonFields()).pretty() : joined.toDisplayText());
             return joined.exitCode();
@@ -207,11 +215,39 @@ public final class AgentJoinCommand {
         DurableFile.syncParent(agentDir);
         JoinedAgentStarter starter = new JoinedAgentStarter(agentDir, tls);
         String runInfo = start ? starter.start() : "Start it: " + starter.manualStartCommand();
+        DurableFile.write(
+                agentDir.resolve(JOINED_FILE),
+                (JoinToken.digest(token.proof()) + "\n" + payload.string("client") + "\n")
+                        .getBytes(StandardCharsets.UTF_8));
         return new Joined(
                 payload.string("client"),
                 config,
                 runInfo,
                 joinClient.confirm().filter(_ -> start).or(() -> findPortMismatch(config, listen)));
+    }
+
+    /** Returns the agent below {@code agentsDir} that has joined with this token, if there is one. Contacts no node. */
+    public static Optional<Joined> findJoined(JoinToken token, Path agentsDir) throws IOException {
+        if (!Files.isDirectory(agentsDir)) {
+            return Optional.empty();
+        }
+        try (DirectoryStream<Path> agents =
+                Files.newDirectoryStream(agentsDir.toAbsolutePath().normalize())) {
+            for (Path agentDir : agents) {
+                Path file = agentDir.resolve(JOINED_FILE);
+                List<String> lines =
+                        Files.isRegularFile(file) ? Files.readAllLines(file) : List.of();
+                if (lines.size() == 2 && lines.getFirst().equals(JoinToken.digest(token.proof()))) {
+                    return Optional.of(
+                            new Joined(
+                                    lines.getLast(),
+                                    agentDir.resolve("agent.json"),
+                                    "It had joined with this token before; nothing was changed.",
+                                    Optional.empty()));
+                }
+            }
+        }
+        return Optional.empty();
     }
 
     private static List<Endpoint> parseServers(JsonView payload) {
