@@ -19,8 +19,6 @@ import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.node.resourcefile.ClientDefaults;
 import io.holdfast.node.resourcefile.EditableResourceType;
-import io.holdfast.standard.BackupRules;
-import io.holdfast.standard.BooleanParser;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;

@@ -1,8 +1,8 @@
 package io.holdfast.node.resourcefile;
 
+import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.BooleanParser;
-import io.holdfast.node.init.ClusterFolderCreator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;

@@ -217,7 +217,8 @@ public record ResourceYamlFile(List<Entry> entries) {
                 body.skip(field.key());
             }
         }
-        if (kind == EditableResourceType.CLIENT && !ClientDefaults.addTo(values, key, "").containsKey("source")) {
+        if (kind == EditableResourceType.CLIENT
+                && !ClientDefaults.addTo(values, key, "").containsKey("source")) {
             body.addProblem("source", "is missing; expected PATH..., or 'system: true'");
         }
         if (body.keys().contains("region")) {

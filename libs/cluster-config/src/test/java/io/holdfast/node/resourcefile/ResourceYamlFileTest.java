@@ -332,7 +332,8 @@ class ResourceYamlFileTest {
     @Test
     void onlyASystemHasADefaultSource() throws ConfigException {
         ResourceYamlFile file = ResourceYamlFile.parse("f", "clients:\n  a: {system: true}\n");
-        assertThat(file.withClientDefaults(record, "ada").entries().getFirst().values()).containsEntry("source", "/");
+        assertThat(file.withClientDefaults(record, "ada").entries().getFirst().values())
+                .containsEntry("source", "/");
         assertThatThrownBy(() -> ResourceYamlFile.parse("f", "clients:\n  a: {system: false}\n"))
                 .hasMessageContaining("f:2: clients.a.source: is missing");
     }
