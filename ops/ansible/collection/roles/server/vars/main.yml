@@ -1,0 +1,7 @@
+holdfast_servers: "{{ groups.holdfast_local | default([]) + groups.holdfast_dr | default([]) }}"
+holdfast_first: "{{ groups.holdfast_local[0] }}"
+holdfast_is_local: "{{ inventory_hostname == holdfast_first }}"
+holdfast_node: "{{ 'l1' if holdfast_is_local else 'd1' }}"
+holdfast_is_new: "{{ holdfast_node not in holdfast_host.nodes }}"
+holdfast_installed: "{{ holdfast_host.versions['holdfast-server'] }}"
+holdfast_adds_operator: "{{ not holdfast_is_local and holdfast_dr_operator | length > 0 and not holdfast_host.has_operator }}"
