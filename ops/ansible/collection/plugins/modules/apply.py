@@ -113,7 +113,7 @@ def main() -> None:
         except Failed as failure:
             # The lines of a generated file mean nothing to the user.
             place = r"standard input(:\d+)?" if clients else "standard input"
-            message = re.sub(place, lambda _: source, str(failure))
+            message = re.sub(place, lambda _: str(source), str(failure))
             if not module.params["after_changes"]:
                 raise Failed(message)
             module.warn(

@@ -58,7 +58,7 @@ def version(module: Any, kind: str, package: str) -> str:
 
 def folders(pattern: str) -> Dict[str, str]:
     """Returns the folders of the files that match, by their names."""
-    found = map(os.path.dirname, glob.glob(pattern))
+    found = [os.path.dirname(file) for file in glob.glob(pattern)]
     return {os.path.basename(folder): folder for folder in found}
 
 
