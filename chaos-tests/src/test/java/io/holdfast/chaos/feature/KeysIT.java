@@ -262,7 +262,9 @@ class KeysIT {
                         cluster.folder.toString());
         new Runbook("leaked-passphrase.md", examples, new RunbookMachines(cluster)).follow();
 
-        assertThat(cluster.says(0, "export")).isEqualTo(settings);
+        // The comments at the end list the operators, whom the runbook replaces.
+        assertThat(cluster.says(0, "export"))
+                .startsWith(settings.split("(?<=# For reference only)")[0]);
         assertThat(cluster.says(0, "user", "list"))
                 .contains("carol")
                 .doesNotContainIgnoringCase("revoked");

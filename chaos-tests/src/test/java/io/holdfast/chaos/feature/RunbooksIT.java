@@ -184,7 +184,9 @@ class RunbooksIT {
         page("lost-laptop.md").follow();
 
         assertThat(as("thief", "pieces").exit()).isNotZero();
-        assertThat(as("laptop", "export").out()).isEqualTo(settings);
+        // The comments at the end list the operators, whom the runbook replaces.
+        assertThat(as("laptop", "export").out())
+                .startsWith(settings.split("(?<=# For reference only)")[0]);
         assertThat(cluster.says(0, "undelete")).contains("Nothing is pending deletion");
         assertThat(cluster.says(0, "invitation", "list")).doesNotContain("open");
     }

@@ -63,12 +63,7 @@ public final class DownloadsCommand extends ApiCommand {
                 setConsent(cluster, client, state.equals("on"), output);
             }
         }
-        List<String> allowed =
-                cluster.resources(Resource.Type.CLIENT).stream()
-                        .filter(client -> DownloadPermit.consentOf(client.toResource()).isPresent())
-                        .map(ResourceView::name)
-                        .sorted()
-                        .toList();
+        List<String> allowed = allowedClients(cluster);
         output.result(
                 new Downloads(allowed),
                 allowed.isEmpty()
@@ -76,6 +71,14 @@ public final class DownloadsCommand extends ApiCommand {
                         : "Downloads are on for %s. They pass through the backup server unencrypted."
                                 .formatted(String.join(", ", allowed)));
         return ExitCode.DONE;
+    }
+
+    static List<String> allowedClients(ClusterClient cluster) {
+        return cluster.resources(Resource.Type.CLIENT).stream()
+                .filter(client -> DownloadPermit.consentOf(client.toResource()).isPresent())
+                .map(ResourceView::name)
+                .sorted()
+                .toList();
     }
 
     private static void setConsent(

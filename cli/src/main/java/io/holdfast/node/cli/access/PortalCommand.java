@@ -80,7 +80,7 @@ public final class PortalCommand implements Callable<Integer> {
         return ExitCode.DONE;
     }
 
-    private static String urlOf(ResourceView portal) {
+    static String urlOf(ResourceView portal) {
         return "https://" + portal.info().get(ADDRESS_KEY);
     }
 

@@ -41,7 +41,7 @@ public final class SsoCommand {
         private boolean portal;
     }
 
-    private static Optional<ResourceView> findConfig(ClusterClient cluster, boolean portal) {
+    static Optional<ResourceView> findConfig(ClusterClient cluster, boolean portal) {
         return cluster.findResource(Resource.Type.SIGN_ON, SsoConfig.resourceName(portal));
     }
 
