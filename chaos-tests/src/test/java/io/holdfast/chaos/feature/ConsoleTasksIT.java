@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/** The pages for common tasks: a stand-in, retention, an alert and the report. */
+/** The pages for common tasks: a stand-in, retention, an alert, the report and actions on several clients. */
 class ConsoleTasksIT extends ConsoleFixture {
     private static final String PASSPHRASE = "correct horse";
 
@@ -47,6 +47,8 @@ class ConsoleTasksIT extends ConsoleFixture {
                 setRetention();
                 addAnAlert("http://127.0.0.1:" + receiver.getAddress().getPort());
                 readTheReport();
+                actOnSeveralClients();
+                exportNamesWhoHasAccess();
                 testAPlan();
                 takeOver();
                 runThePlan();
@@ -115,6 +117,86 @@ class ConsoleTasksIT extends ConsoleFixture {
         browser.look("policy-edited");
         browser.press("Save");
         assertThat(holdfast(own("policy show gold")).toString()).contains("P14D, monthly 12");
+    }
+
+    private void actOnSeveralClients() throws IOException {
+        holdfast(own("group add sales --schedule nightly --policy gold --device backup-media"));
+        for (int n = 1; n <= 2; n++) {
+            holdfast(own("client add app%s --address 127.66.6.7%s --source /srv".formatted(n, n)));
+        }
+        browser.open("/clients");
+        browser.await(browser.field("Select app2"));
+        assertThat(browser.control("Retire").isDisabled()).isTrue();
+
+        // A live update puts a new row in front; the tick stays with its client.
+        browser.field("Select app1").check();
+        holdfast(own("client add aaa --address 127.66.6.73 --source /srv"));
+        browser.await(browser.field("Select aaa"));
+        browser.field("Select app2").check();
+        browser.field("Group to move to").selectOption("sales");
+        browser.look("clients-selected");
+        browser.press("Move");
+        assertThat(browser.page.locator("#selected .tag").allInnerTexts())
+                .containsExactlyInAnyOrder("app1", "app2");
+        browser.look("clients-move");
+        browser.press("Move 2 clients to group sales");
+        assertThat(holdfast(own("group show sales")).get("namedBy"))
+                .extracting(JsonNode::asText)
+                .containsExactly("client app1", "client app2");
+
+        actOnAll("app", "Retire");
+        assertThat(browser.page.locator("#impact").innerText())
+                .contains("app1 would no longer be backed up", "app2 would no longer");
+        browser.look("clients-retire");
+        browser.type("Type the cluster's name", "acme");
+        browser.press("Retire 2 clients");
+
+        actOnAll("app", "Back up");
+        browser.press("Back up 2 clients");
+        browser.await("0 of 2 backups started");
+        assertThat(browser.page.locator("main [role=alert]").innerText())
+                .contains("app1 is retired", "app2 is retired");
+        browser.look("clients-not-started");
+
+        actOnAll("app", "Resume");
+        browser.press("Resume 2 clients");
+        assertThat(says("export")).doesNotContain("retired");
+
+        int jobs = holdfast(own("jobs --client db1")).size();
+        actOnAll("db1", "Back up");
+        browser.press("Back up 1 client");
+        assertThat(holdfast(own("jobs --client db1"))).hasSize(jobs + 1);
+        for (String client : List.of("aaa", "app1", "app2")) {
+            holdfast(own("client remove " + client + " --yes"));
+        }
+    }
+
+    private void actOnAll(String search, String button) {
+        browser.open("/clients?q=" + search);
+        browser.field("Select all").check();
+        browser.press(button);
+    }
+
+    private void exportNamesWhoHasAccess() throws IOException {
+        holdfast(own("downloads on db1"));
+        holdfast(
+                own(
+                        "portal add main --address 127.66.6.30:8446 --folder @portal --passphrase-file @passphrase"));
+        holdfast(own("token add deploy --role viewer --passphrase-file @passphrase"));
+        String exported = says("export");
+        assertThat(exported)
+                .contains(
+                        "# Operators:\n#   operator: administrator\n",
+                        "# Users:\n#   admin: administrator\n",
+                        "# API tokens:\n#   token.deploy: viewer\n",
+                        "# Single sign-on: none\n",
+                        "# Portals:\n#   main: https://127.66.6.30:8446\n",
+                        "# Clients whose downloads are on:\n#   db1\n",
+                        "# Never exported: keys")
+                .as("nothing as long as a key, a certificate or a signature")
+                .doesNotContainPattern("[\\w+=]{40}");
+        Files.writeString(temp.resolve("exported.yaml"), exported);
+        assertThat(says("apply -f @exported.yaml")).startsWith("Nothing to change");
     }
 
     private void addAnAlert(String receiver) {

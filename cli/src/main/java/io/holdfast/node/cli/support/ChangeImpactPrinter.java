@@ -43,6 +43,11 @@ public record ChangeImpactPrinter(ForecastView forecast) {
         return lines;
     }
 
+    /** Whether the changes need a confirmation. */
+    public boolean hasLosses() {
+        return !losses().isEmpty();
+    }
+
     /** Formats the losses and weakened protections, one per line, up to {@link #MAX_LINES_SHOWN}. */
     public String formatWarnings() {
         List<String> lines = losses();
@@ -84,7 +89,7 @@ public record ChangeImpactPrinter(ForecastView forecast) {
             output.note(formatWarnings().strip());
         }
         // Weakened protection is reported but needs no confirmation, since it can be reverted.
-        if (!losses().isEmpty()) {
+        if (hasLosses()) {
             confirmation.require(cluster, "Lines marked ! show what would be lost.", output);
         }
     }

@@ -34,7 +34,7 @@ document.addEventListener('click', async event => {
     document.getElementById(hit('[data-dialog]').dataset.dialog).showModal();
   } else if (hit('[data-close]') || event.target.matches('dialog')) {
     hit('dialog')?.close();
-  } else if (hit('tr[data-href]') && !hit('a, button, input')) {
+  } else if (hit('tr[data-href]') && !hit('a, button, input, .pick')) {
     location.href = hit('tr[data-href]').dataset.href;
   }
 });
@@ -47,6 +47,18 @@ function confirmations() {
 confirmations();
 document.addEventListener('input', confirmations);
 $$('.toast').forEach(item => setTimeout(() => item.remove(), 8000));
+
+// Multiple selection: "all" also means the rows of other pages, so it ends when one row is deselected.
+function selection(changed) {
+  const form = $('#selection');
+  if (!form) return;
+  const rows = $$('input[form="selection"]'), all = form.elements.all;
+  if (rows.includes(changed)) all.checked = false;
+  else if (changed === all || all.checked) rows.forEach(row => row.checked = all.checked);
+  $$('[data-needs-selection]').forEach(button => button.disabled = !rows.some(row => row.checked));
+}
+addEventListener('pageshow', () => selection());
+document.addEventListener('change', event => selection(event.target));
 
 // "/" finds, "g" and a letter goes: d disaster recovery, j jobs, c clients, r restore, p policies, o overview.
 const places = {o: '/', d: '/dr', j: '/jobs', c: '/clients', r: '/restore', p: '/policies'};

@@ -15,7 +15,7 @@ function replace(part, fresh) {
   for (const {name, value} of fresh.attributes) if (name !== 'open') part.setAttribute(name, value);
   if (served.get(part.id) === fresh.innerHTML || $('dialog[open]', part)) return;
   served.set(part.id, fresh.innerHTML);
-  const key = control => [control.tagName, control.name, control.getAttribute('href'), control.form?.getAttribute('action')].join();
+  const key = control => [control.tagName, control.name, control.type === 'checkbox' && control.value, control.getAttribute('href'), control.form?.getAttribute('action')].join();
   const alike = wanted => $$(FOCUSABLE, part).filter(control => key(control) === wanted);
   const twin = control => { const wanted = key(control), at = alike(wanted).indexOf(control); return () => alike(wanted)[at]; };
   const focused = twin(document.activeElement);
@@ -29,6 +29,7 @@ function replace(part, fresh) {
   $$('.log', part).forEach((log, i) => log.scrollTop = scrolled[i] ?? 1e9);
   part.scrollTop = own;
   confirmations();
+  selection();
   focused()?.focus({preventScroll: true});
   window.htmx?.process(part);
   $$('[data-chart]', part).forEach(draw);

@@ -47,6 +47,11 @@ class BackupPageController {
         return request.render("backups/clients", ClientsPage.of(request));
     }
 
+    @Post("/clients")
+    HttpResponse<?> actOnClients(ConsoleRequest request) {
+        return BulkActionPage.submit(request);
+    }
+
     @Get("/clients/{name}")
     HttpResponse<?> showClient(ConsoleRequest request, String name) {
         return request.render("backups/client", ClientPage.of(request, name));

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The model of the client list, worst status first.
@@ -50,11 +51,11 @@ public record ClientsPage(
     }
 
     public String title() {
-        List<Client> inUse = history.clients().stream().filter(c -> !c.retired()).toList();
+        List<Client> inUse = existingClients().filter(c -> !c.retired()).toList();
         if (inUse.isEmpty()) {
             return "No client is backed up";
         }
-        long troubled = inUse.stream().filter(c -> c.trouble() != null).count();
+        long troubled = inUse.stream().filter(ClientsPage::needsAttention).count();
         if (troubled > 0) {
             return PageFormat.count(troubled)
                     + " of "
@@ -66,8 +67,7 @@ public record ClientsPage(
             return "Backups can be restored at one site only: %s does not answer"
                     .formatted(silent.equals("dr") ? "DR" : "local");
         }
-        long safe =
-                inUse.stream().filter(c -> hasTwoSites ? c.atBoth() : c.newest() != null).count();
+        long safe = inUse.stream().filter(this::isProtected).count();
         return PageFormat.count(safe)
                 + " of "
                 + PageFormat.count(inUse.size(), "client")
@@ -76,26 +76,36 @@ public record ClientsPage(
                         : " can be restored");
     }
 
+    /** Whether {@code holdfast status} reports a problem of the client. */
+    public static boolean needsAttention(Client client) {
+        return !client.retired() && client.trouble() != null;
+    }
+
+    private boolean isProtected(Client client) {
+        return hasTwoSites ? client.atBoth() : client.newest() != null;
+    }
+
     /**
-     * Returns the clients that match the search text and a category: {@code critical}, {@code attention}, or anything else for
-     * all.
+     * Returns the clients that match the search text and a category: {@code critical}, {@code attention}, {@code unprotected},
+     * or anything else for all.
      */
     public List<Client> matchingClients(String category) {
         String text = filters.text("q").strip().transform(Letters::lower);
-        return history.clients().stream()
-                .filter(c -> resources.containsKey(c.name()))
+        return existingClients()
                 .filter(c ->
                         switch (category) {
                             case "critical" -> c.critical();
-                            case "attention" ->
-                                    !c.retired()
-                                            && (c.trouble() != null
-                                                    || c.newest() == null
-                                                    || hasTwoSites && !c.atBoth());
+                            case "attention" -> needsAttention(c);
+                            case "unprotected" -> !c.retired() && !isProtected(c);
                             default -> true;
                         })
                 .filter(c -> text.isEmpty() || searchableText(c).contains(text))
                 .toList();
+    }
+
+    /** The history is cached, and may still have a client that was removed. */
+    private Stream<Client> existingClients() {
+        return history.clients().stream().filter(c -> resources.containsKey(c.name()));
     }
 
     private String searchableText(Client client) {

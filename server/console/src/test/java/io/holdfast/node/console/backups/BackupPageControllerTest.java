@@ -2,15 +2,19 @@ package io.holdfast.node.console.backups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobSearchApi.Row;
 import io.holdfast.node.api.JobSearchApi.Sample;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.console.AnswerOrError;
+import io.holdfast.node.console.ParsedClientCache;
 import io.holdfast.standard.Permission;
 import io.holdfast.web.model.DailyStatusChart;
 import io.holdfast.web.model.JobLabels;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -94,6 +98,56 @@ class BackupPageControllerTest {
                 new JobSearchApi.Found(List.of(), 0, Map.of("done", 3), List.of(), Moment.of(0));
         assertThat(new JobsPage(new ListFilters("/jobs", Map.of("days", "30")), found).title())
                 .startsWith("No job failed since ");
+    }
+
+    @Test
+    void theTitleAndTheFilterCountTheSameClients() {
+        List<HistoryView.Client> clients =
+                List.of(
+                        client("failing", false, "Its backup has failed"),
+                        client("new", false, null),
+                        client("retired", true, "Its backup has failed"),
+                        client("removed", false, "Its backup has failed"));
+        Map<String, ResourceView> resources = new HashMap<>();
+        for (String name : List.of("failing", "new", "retired")) {
+            resources.put(
+                    name,
+                    new ResourceView(
+                            new UUID(1, 1), 1, "", "", name, "client", Map.of(), null, Map.of()));
+        }
+        ClientsPage page =
+                new ClientsPage(
+                        new ListFilters("/clients", Map.of()),
+                        new HistoryView(null, clients, List.of()),
+                        resources,
+                        new ParsedClientCache(),
+                        true,
+                        Map.of());
+
+        assertThat(page.title()).isEqualTo("1 of 2 clients needs attention");
+        assertThat(page.matchingClients("attention")).containsExactly(clients.getFirst());
+        assertThat(page.matchingClients("unprotected")).isEqualTo(clients.subList(0, 2));
+    }
+
+    private static HistoryView.Client client(String name, boolean retired, String trouble) {
+        return new HistoryView.Client(
+                new UUID(1, 1),
+                name,
+                "g",
+                "p",
+                false,
+                retired,
+                null,
+                false,
+                trouble,
+                0,
+                0,
+                0,
+                null,
+                null,
+                null,
+                null,
+                "");
     }
 
     @Test
