@@ -4,6 +4,7 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.function.Supplier;
@@ -200,7 +201,7 @@ final class RestoreFolderManager extends FolderHandles {
                 Posix.fremovexattr(stagingFd, FileScanner.ACCESS_ACL, name);
                 Posix.fchmod(stagingFd, 0700 | stat.mode() & S_ISGID, name);
             }
-            if (!isPrivate(stagingFd)) {
+            if (!isPrivate(stagingFd) && !isOnFat(stagingFd)) {
                 // Somebody put another folder there.
                 throw new Posix.Failure("make a private folder", name, Posix.EPERM);
             }
@@ -209,6 +210,17 @@ final class RestoreFolderManager extends FolderHandles {
         } catch (Posix.Failure e) {
             Posix.close(stagingFd);
             throw e;
+        }
+    }
+
+    /** FAT, as of an EFI partition, has no private folders, and nothing that they protect: no setuid, symlink or ACL. */
+    private static boolean isOnFat(int folder) {
+        try {
+            return Files.getFileStore(PathBytes.path(Posix.procPath(folder, EMPTY_PATH)))
+                    .type()
+                    .matches("vfat|msdos|exfat");
+        } catch (IOException unknown) {
+            return false;
         }
     }
 
