@@ -71,7 +71,7 @@ public final class RescueMethod implements StreamMethod {
             private boolean isPrepared;
             private @Nullable IOException failure;
 
-            /** ReaR would record the job's snapshots as part of the layout. */
+            // ReaR would record the job's snapshots as part of the layout.
             @Override
             public void prepare(JobMonitor monitor) {
                 isPrepared = true;

@@ -19,12 +19,8 @@ import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Restores all files of a backup onto the file systems that ReaR has recreated.
@@ -34,7 +30,6 @@ import java.util.concurrent.TimeUnit;
 record SystemRestore(Method.Restore restore, RescueSystem system, Method files, Path agentFolder)
         implements Method.Transfer {
     private static final int MAX_TEXT_BYTES = 4 << 20;
-    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(15);
 
     @Override
     public Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException {
@@ -173,24 +168,7 @@ record SystemRestore(Method.Restore restore, RescueSystem system, Method files, 
                                         .addAllInclude(paths)
                                         .setOverwrite(RestoreOrder.Overwrite.CHANGED)
                                         .build()));
-        try (ScheduledExecutorService ticker = Executors.newSingleThreadScheduledExecutor()) {
-            var _ =
-                    ticker.scheduleWithFixedDelay(
-                            () -> showProgress(monitor),
-                            0,
-                            PROGRESS_INTERVAL.toSeconds(),
-                            TimeUnit.SECONDS);
-            return transfer.run(storage, monitor);
-        }
-    }
-
-    private void showProgress(JobMonitor monitor) {
-        try {
-            system.showStatus(
-                    "Files restored: %s (%s MB)"
-                            .formatted(monitor.files(), monitor.bytesRead() / 1_000_000));
-        } catch (IOException e) {
-            monitor.say("rescue", "cannot show the progress: " + ErrorText.of(e));
-        }
+        system.showStatus("Restoring the files. The command that started this shows the progress.");
+        return transfer.run(storage, monitor);
     }
 }
