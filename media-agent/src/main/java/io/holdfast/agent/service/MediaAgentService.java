@@ -66,6 +66,7 @@ import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Source;
 import io.holdfast.storage.client.StorageTarget;
 import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.auth.RequestContextCheck;
@@ -80,6 +81,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -163,6 +165,8 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         more.add(new RescueMethod(files, home, rescueSystem));
         more.addAll(extraMethods);
         more.addAll(StreamMethods.builtIn(home, options.version()));
+        // The order in which providers are found depends on the class path.
+        more.sort(Comparator.comparingInt(method -> Source.BUILT_IN.indexOf(method.name())));
         VolumeMethod.clearLeftovers(home);
         this.methods = new MethodRegistry(new VolumeMethod(files, files, home), more);
         this.fileNameIndex =

@@ -98,7 +98,8 @@ class MediaAgentServiceTest {
                         "exec",
                         "rman",
                         "disk",
-                        "libvirt");
+                        "libvirt",
+                        "rescue");
         assertThat(query("READ")).isTrue();
         assertThat(query("ORACLE")).isFalse();
         assertThat(
