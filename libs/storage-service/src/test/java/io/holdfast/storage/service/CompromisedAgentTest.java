@@ -34,6 +34,7 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.common.Waits;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.client.StorageClient;
@@ -110,7 +111,8 @@ class CompromisedAgentTest extends StorageContract {
         for (StorageSession session : his.subList(3, 6)) {
             evil.closeSession(session);
         }
-        assertThat(service.budgets().of("evil").used(Kind.MEMORY)).isZero();
+        // A put may charge its session just after that has ended, and then releases it itself.
+        Waits.await().until(() -> service.budgets().of("evil").used(Kind.MEMORY) == 0);
     }
 
     /** A piece of agent evil, in a store of which each read takes ten seconds. */
