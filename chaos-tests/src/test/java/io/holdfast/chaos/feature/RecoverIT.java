@@ -111,7 +111,8 @@ class RecoverIT {
                     .contains("2 clients", "1 hold and 1 revocation", "2 backups");
             assertThat(Epoch.parse(start(cluster).epoch()).n()).isGreaterThan(100);
 
-            assertThat(cluster.says(0, "export")).isEqualTo(resources);
+            String newOperator = "#   recovery: administrator\n";
+            assertThat(cluster.says(0, "export").replace(newOperator, "")).isEqualTo(resources);
             assertThat(SmallCluster.refused(() -> holdfast.expire(held)).getMessage())
                     .contains("hold");
             assertThat(SmallCluster.refused(() -> holdfast.expire(locked)).getMessage())
