@@ -263,21 +263,10 @@ public final class LogTail {
             String reason,
             String operator,
             long lastContactMicros) {
-        return new StateCommand.EpochChange(
-                epoch,
-                newLineage,
-                Optional.of(lineage),
-                lastTerm,
-                lastIndex,
-                materialize().hash(),
-                kind,
-                "",
-                reason,
-                operator,
-                lastContactMicros);
+        return seed(epoch, newLineage, kind, reason, operator, lastContactMicros).change();
     }
 
-    /** Returns the seed of a new lineage: this tail's final state, and its {@link #fork}. */
+    /** Returns the seed of a new lineage: this tail's final state, and the epoch change that forks it. */
     public SeedSnapshot seed(
             Epoch epoch,
             UUID newLineage,
@@ -285,10 +274,37 @@ public final class LogTail {
             String reason,
             String operator,
             long lastContactMicros) {
-        ClusterState state = materialize();
+        ClusterState state = stateFor(epoch);
         ByteString bytes = state.toBytes();
         return new SeedSnapshot(
-                state, bytes, fork(epoch, newLineage, kind, reason, operator, lastContactMicros));
+                state,
+                bytes,
+                new StateCommand.EpochChange(
+                        epoch,
+                        newLineage,
+                        Optional.of(lineage),
+                        lastTerm,
+                        lastIndex,
+                        state.hash(),
+                        kind,
+                        "",
+                        reason,
+                        operator,
+                        lastContactMicros));
+    }
+
+    /**
+     * Unless this lineage was drained, it may go on counting versions. Each epoch therefore gets a range of its own, so that a version
+     * read in one lineage matches none of another. That is done in the seed, so that nodes of every release apply the log alike.
+     */
+    private ClusterState stateFor(Epoch epoch) {
+        ClusterState state = materialize();
+        if (state.epoch().equals(epoch)) {
+            return state;
+        }
+        StateSections forked = new StateSections(state.sections());
+        forked.resources.raiseVersions(epoch.encoded() * VersionedResource.FORK_STEP);
+        return new ClusterState(forked);
     }
 
     @Override

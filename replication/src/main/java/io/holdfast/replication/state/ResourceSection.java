@@ -83,6 +83,22 @@ final class ResourceSection extends ClusterStateSection {
         listsByType = new ConcurrentHashMap<>();
     }
 
+    /** Raises every version by the same amount. */
+    void raiseVersions(long amount) {
+        TreeMap<UUID, VersionedResource> raised = new TreeMap<>();
+        for (var entry : byId) {
+            VersionedResource old = entry.getValue();
+            raised.put(
+                    entry.getKey(),
+                    new VersionedResource(
+                            old.resource(),
+                            old.version() + amount,
+                            old.retentionChangedMicros(),
+                            old.derived()));
+        }
+        load(PersistentMap.copyOf(raised), idsByName);
+    }
+
     static String nameKey(Resource.Type type, String name) {
         return type.name() + '\u0000' + name;
     }

@@ -105,7 +105,7 @@ public sealed interface StateCommand {
      * @param parentLineage the lineage from which the state came
      * @param forkTerm the term of the last entry taken over
      * @param forkIndex the index of that entry in the parent
-     * @param forkHash the SHA-256 of the state at the fork
+     * @param forkHash the SHA-256 of the seed
      * @param coordinator the member that promotes its site; empty if the lineage begins with this change
      * @param reason free text, never parsed
      * @param lastContactMicros for a forced change, when the coordinator last heard from the lost site, epoch microseconds; 0

@@ -9,12 +9,15 @@ import org.jspecify.annotations.Nullable;
  * A resource with its version number.
  *
  * @param resource the record
- * @param version 1 for the first write, then one more with each
+ * @param version 1 for the first write, then one more with each; a forced failover adds a multiple of {@link #FORK_STEP}
  * @param retentionChangedMicros when its retention settings last changed: leader's time, epoch microseconds; 0 if never
  * @param derived the cache of values computed from this version; ignored by {@code equals}
  */
 public record VersionedResource(
         Resource resource, long version, long retentionChangedMicros, DerivedValueCache derived) {
+    /** More than the writes of one resource that a lineage makes after it was left behind. */
+    public static final long FORK_STEP = 1_000_000;
+
     VersionedResource(Resource resource, long version, long retentionChangedMicros) {
         this(resource, version, retentionChangedMicros, new DerivedValueCache());
     }

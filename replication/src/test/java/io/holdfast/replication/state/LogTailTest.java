@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -59,7 +61,47 @@ class LogTailTest {
                         0);
         assertThat(fork.forkTerm()).isEqualTo(2);
         assertThat(fork.forkIndex()).isEqualTo(3);
-        assertThat(fork.forkHash()).isEqualTo(state.hash());
+        assertThat(fork.forkHash()).isEqualTo(seedState(tail, Samples.SECOND).hash());
+    }
+
+    /** The write would otherwise replace changes that its author has never read. */
+    @Test
+    void aVersionReadAtTheOtherSideOfAForkIsRefused() {
+        Resource client = Samples.client(10, "web1");
+        StateCommand put = new StateCommand.PutResource(client, StateCommand.ANY_VERSION);
+        LogTail shared = tail(1, entry(1, 1, put));
+        ClusterState old = tail(1, entry(1, 1, put), entry(1, 2, put)).materialize();
+        ClusterState forked = apply(seedState(shared, Samples.SECOND), put).state();
+        ClusterState rival = apply(seedState(shared, new Epoch(2, Site.LOCAL)), put).state();
+
+        for (ClusterState other : List.of(old, rival)) {
+            long read = other.resource(client.id()).orElseThrow().version();
+            assertThat(apply(forked, new StateCommand.PutResource(client, read)).reply())
+                    .isInstanceOfSatisfying(
+                            CommandReply.Refused.class,
+                            refused ->
+                                    assertThat(refused.code())
+                                            .isEqualTo(CommandReply.Code.VERSION_MISMATCH));
+        }
+    }
+
+    @Test
+    void aSwitchoverKeepsTheVersions() {
+        StateCommand put =
+                new StateCommand.PutResource(Samples.client(10, "web1"), StateCommand.ANY_VERSION);
+        LogTail drained = tail(1, entry(1, 1, put));
+
+        assertThat(seedState(drained, drained.materialize().epoch()))
+                .isEqualTo(drained.materialize());
+    }
+
+    private static ClusterState seedState(LogTail tail, Epoch epoch) {
+        return ClusterState.parse(
+                tail.seed(epoch, Samples.id(3), EpochChangeKind.FORCED, "", "alice", 0).bytes());
+    }
+
+    private static LogEntryResult apply(ClusterState state, StateCommand command) {
+        return state.apply(new CommandEntry(UUID.randomUUID(), state.epoch(), 9, command), 9);
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.holdfast.harness.checker.Linearizability.Call;
 import io.holdfast.harness.history.Operation;
 import io.holdfast.harness.history.OperationType;
 import io.holdfast.harness.history.Outcome;
+import io.holdfast.replication.state.VersionedResource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,7 @@ public final class RegisterChecker {
                     byKey.forEach((key, ops) -> {
                         Register end =
                                 new Register(
-                                        Long.parseLong(versions.getOrDefault(key, "0")),
+                                        writeCount(Long.parseLong(versions.getOrDefault(key, "0"))),
                                         values.getOrDefault(key, ""));
                         List<Call<Register>> calls = new ArrayList<>();
                         ops.stream()
@@ -83,17 +84,25 @@ public final class RegisterChecker {
                 before -> {
                     Register after = new Register(before.version() + 1, write.text("value"));
                     boolean possible =
-                            (expected < 0 || expected == before.version())
+                            (expected < 0 || writeCount(expected) == before.version())
                                     && (!write.isOk()
-                                            || write.number("version") == after.version());
+                                            || writeCount(write.number("version"))
+                                                    == after.version());
                     return possible ? Optional.of(after) : Optional.empty();
                 });
+    }
+
+    /** Returns a version without what failovers have added. */
+    private static long writeCount(long version) {
+        return version % VersionedResource.FORK_STEP;
     }
 
     private static boolean couldProduce(Operation write, Operation read) {
         return write.text("value").equals(read.text("value"))
                 && write.start() <= read.end()
                 && (write.outcome() == Outcome.UNKNOWN
-                        || (write.isOk() && write.number("version") == read.number("version")));
+                        || (write.isOk()
+                                && writeCount(write.number("version"))
+                                        == writeCount(read.number("version"))));
     }
 }

@@ -47,6 +47,20 @@ public final class ResourceClient {
             String client, String node, String key, String value, long expectedVersion)
             throws InterruptedException {
         UUID id = UUID.nameUUIDFromBytes((namePrefix + key).getBytes(StandardCharsets.UTF_8));
+        return write(client, node, id, key, value, expectedVersion);
+    }
+
+    /** Replaces what a read has found, as the command line does: a resource that did not exist gets a new id. */
+    public Operation replace(String client, String node, Operation read, String value)
+            throws InterruptedException {
+        long version = read.number("version");
+        UUID id = version == 0 ? UUID.randomUUID() : UUID.fromString(read.text("id"));
+        return write(client, node, id, read.text("key"), value, version);
+    }
+
+    private Operation write(
+            String client, String node, UUID id, String key, String value, long expectedVersion)
+            throws InterruptedException {
         return history.invoke(
                         client,
                         OperationType.WRITE,
@@ -98,6 +112,8 @@ public final class ResourceClient {
                             Optional<ResourceView> found =
                                     Optional.ofNullable(resourcesByKey(cluster.api(node)).get(key));
                             return Map.of(
+                                    "id",
+                                    found.map(resource -> resource.id().toString()).orElse(""),
                                     "value",
                                     valueOf(found.orElse(null)),
                                     "version",

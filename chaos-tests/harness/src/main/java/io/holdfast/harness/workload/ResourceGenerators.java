@@ -3,7 +3,6 @@ package io.holdfast.harness.workload;
 import io.holdfast.harness.cluster.ResourceClient;
 import io.holdfast.harness.cluster.RunContext;
 import io.holdfast.harness.history.Operation;
-import io.holdfast.harness.history.Outcome;
 import io.holdfast.harness.workload.Generator.Client;
 import java.time.Duration;
 import java.util.List;
@@ -64,12 +63,8 @@ final class ResourceGenerators {
                     String key = "list-" + weightedWriteCount.get() / WRITES_PER_KEY;
                     Operation read = resources.read(client, node, key);
                     if (read.isOk()) {
-                        writeResource(
-                                client,
-                                node,
-                                key,
-                                (read.text("value") + " " + nextValue()).strip(),
-                                read.number("version"));
+                        String list = (read.text("value") + " " + nextValue()).strip();
+                        count(resources.replace(client, node, read, list));
                     }
                 });
     }
@@ -113,9 +108,12 @@ final class ResourceGenerators {
 
     private void writeResource(String client, String node, String key, String value, long expected)
             throws InterruptedException {
-        Outcome outcome = resources.write(client, node, key, value, expected).outcome();
+        count(resources.write(client, node, key, value, expected));
+    }
+
+    private void count(Operation write) {
         weightedWriteCount.addAndGet(
-                switch (outcome) {
+                switch (write.outcome()) {
                     case OK -> 1;
                     case UNKNOWN -> UNKNOWN_WEIGHT;
                     case FAILED -> 0;
