@@ -1,5 +1,6 @@
 package io.holdfast.catalog;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.catalog.proto.v1.AddHistoryReply;
 import io.holdfast.catalog.proto.v1.AddHistoryRequest;
 import io.holdfast.catalog.proto.v1.ClientPieces;
@@ -9,12 +10,14 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import io.micronaut.context.ApplicationContext;
 import io.micronaut.transaction.SynchronousTransactionManager;
+import io.micronaut.transaction.TransactionCallback;
 import io.micronaut.transaction.TransactionDefinition;
 import io.micronaut.transaction.support.DefaultTransactionDefinition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,6 +31,8 @@ import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -56,6 +61,7 @@ public final class CatalogDatabase implements AutoCloseable {
     private static final int REBUILD_BATCH_SIZE = 500;
     private static final int MAX_SWEPT_ENTRIES = 20_000;
     private static final long NO_EPOCH = -1;
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
     private final ApplicationContext context;
     private final TestHooks hooks;
@@ -67,6 +73,10 @@ public final class CatalogDatabase implements AutoCloseable {
     private final PieceCountCache pieceCounts;
     private final UUID databaseId;
     private final AtomicLong durableSeq = new AtomicLong();
+
+    /** Shared by transactions, and held exclusively while closing. */
+    private final ReadWriteLock inUse = new ReentrantReadWriteLock();
+
     private volatile Consumer<String> brokenListener = why -> {};
 
     /**
@@ -449,7 +459,7 @@ public final class CatalogDatabase implements AutoCloseable {
                     mariaDb
                             ? TransactionDefinition.Isolation.REPEATABLE_READ
                             : TransactionDefinition.Isolation.SERIALIZABLE);
-            transactions.execute(
+            inTransaction(
                     snapshot,
                     status -> {
                         Optional<PageToken> after = Optional.empty();
@@ -487,14 +497,34 @@ public final class CatalogDatabase implements AutoCloseable {
         return CatalogBeanContext.dataSource(context).getConnection();
     }
 
-    /** Closes the connections; an embedded database, too. */
+    /** Closes the connections; an embedded database, too. Waits for its transactions, because SQLite's driver cannot abort them. */
     @Override
     public void close() {
-        context.close();
-        lock.close();
+        boolean idle =
+                !mariaDb
+                        && Uninterruptibles.tryLockUninterruptibly(
+                                inUse.writeLock(), CLOSE_TIMEOUT);
+        try {
+            context.close();
+            lock.close();
+        } finally {
+            if (idle) {
+                inUse.writeLock().unlock();
+            }
+        }
     }
 
     // Transactions
+
+    private <T> T inTransaction(
+            TransactionDefinition definition, TransactionCallback<Connection, T> work) {
+        inUse.readLock().lock();
+        try {
+            return transactions.execute(definition, work);
+        } finally {
+            inUse.readLock().unlock();
+        }
+    }
 
     /** What a write does once it holds the lock. */
     private interface Work<T> {
@@ -516,21 +546,23 @@ public final class CatalogDatabase implements AutoCloseable {
         T result;
         try {
             result =
-                    transactions.executeWrite(status -> {
-                        try {
-                            transaction.begin(epoch);
-                            hooks.step().accept("locked");
-                            T done = work.run(transaction);
-                            transaction.end();
-                            hooks.step().accept("written");
-                            return done;
-                        } catch (CatalogException e) {
-                            throw new Abort(e);
-                        } catch (RuntimeException e) {
-                            transaction.recordFailure(e);
-                            throw e;
-                        }
-                    });
+                    inTransaction(
+                            TransactionDefinition.DEFAULT,
+                            status -> {
+                                try {
+                                    transaction.begin(epoch);
+                                    hooks.step().accept("locked");
+                                    T done = work.run(transaction);
+                                    transaction.end();
+                                    hooks.step().accept("written");
+                                    return done;
+                                } catch (CatalogException e) {
+                                    throw new Abort(e);
+                                } catch (RuntimeException e) {
+                                    transaction.recordFailure(e);
+                                    throw e;
+                                }
+                            });
         } catch (Abort abort) {
             throw abort.reason;
         } catch (RuntimeException thrown) {
@@ -554,7 +586,7 @@ public final class CatalogDatabase implements AutoCloseable {
         try {
             // Not declared read-only: SQLite's driver cannot change that flag on an open
             // connection.
-            return transactions.execute(TransactionDefinition.DEFAULT, status -> work.get());
+            return inTransaction(TransactionDefinition.DEFAULT, status -> work.get());
         } catch (RuntimeException e) {
             notifyIfBroken(e);
             throw new CatalogException.Unavailable(databaseId, e);

@@ -13,7 +13,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +46,37 @@ final class SqliteCatalogTest extends CatalogContractTest {
         try (CatalogDatabase again = CatalogDatabase.open(config(7))) {
             assertThat(again.lastSeq()).isZero();
         }
+    }
+
+    @Test
+    void closingWaitsForARunningTransactionAndLeavesNoConnection() throws Exception {
+        CompletableFuture<Void> running = new CompletableFuture<>();
+        CompletableFuture<Void> resumed = new CompletableFuture<>();
+        CatalogDatabase busy =
+                CatalogDatabase.open(
+                        config(9),
+                        new CatalogDatabase.TestHooks(
+                                "",
+                                step -> {
+                                    running.complete(null);
+                                    resumed.join();
+                                }));
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            Future<Long> written = threads.submit(() -> busy.record(FIRST, row(1)));
+            running.join();
+            Future<?> closed = threads.submit(busy::close);
+            try {
+                assertThatThrownBy(() -> closed.get(1, TimeUnit.SECONDS))
+                        .isInstanceOf(TimeoutException.class);
+            } finally {
+                resumed.complete(null);
+            }
+            assertThat(written.get()).isOne();
+        }
+        // SQLite removes this file when the last connection is closed.
+        assertThat(folder.resolve("catalog-9/catalog.db-wal")).doesNotExist();
+        assertThatThrownBy(() -> busy.get(piece(1)))
+                .isInstanceOf(CatalogException.Unavailable.class);
     }
 
     @Test
