@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -23,12 +24,23 @@ public record RescueSystem(String imageId) {
     private static final Duration MAX_WAIT = Duration.ofHours(1);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
+    /** Held by the one restore that may use the files. */
+    private static final Semaphore TURN = new Semaphore(1);
+
     /** Empty on an ordinary machine. */
     public static Optional<RescueSystem> detect() throws IOException {
         Path id = Path.of("/etc/rear", RescueImage.ID);
         return Files.exists(id) && Files.exists(Path.of("/etc/rear-release"))
                 ? Optional.of(new RescueSystem(Files.readString(id)))
                 : Optional.empty();
+    }
+
+    /** Refuses a second restore while one runs. Call {@link #endJob} afterwards. */
+    void beginJob() throws JobFailed {
+        if (!TURN.tryAcquire()) {
+            throw JobFailed.refusal(
+                    "Another restore of this system is running. Wait for it, or cancel it; see: holdfast jobs");
+        }
     }
 
     /** Lets ReaR ask for the disks, and waits until it has mounted their file systems. */
@@ -41,7 +53,7 @@ public record RescueSystem(String imageId) {
         monitor.phase("waiting for the disks to be confirmed");
         long began = System.nanoTime();
         while (!Files.exists(FOLDER.resolve("mounted"))
-                || !MountTable.read().mountPointOf(TARGET).equals(TARGET)) {
+                || !MountTable.read().isMountPoint(TARGET)) {
             monitor.checkCancelled();
             if (System.nanoTime() - began > MAX_WAIT.toNanos()) {
                 throw new JobFailed(
@@ -61,7 +73,11 @@ public record RescueSystem(String imageId) {
     }
 
     void endJob() throws IOException {
-        Files.deleteIfExists(FOLDER.resolve("started"));
+        try {
+            Files.deleteIfExists(FOLDER.resolve("started"));
+        } finally {
+            TURN.release();
+        }
     }
 
     private static void signal(String name, String text) throws IOException {

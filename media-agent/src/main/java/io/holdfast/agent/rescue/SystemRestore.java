@@ -33,6 +33,10 @@ record SystemRestore(Method.Restore restore, RescueSystem system, Method files, 
 
     @Override
     public Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException {
+        if (restore.order().getDryRun()) {
+            return restoreSystem(storage, monitor);
+        }
+        system.beginJob();
         try {
             return restoreSystem(storage, monitor);
         } catch (IOException | RuntimeException e) {
@@ -92,7 +96,8 @@ record SystemRestore(Method.Restore restore, RescueSystem system, Method files, 
                                 outcome.getFilesTotal() + outcome.getFilesUnchanged(),
                                 monitor.warnings());
         system.reportRestored(summary);
-        return outcome.setWarnings(monitor.warnings())
+        return outcome.addAllUnmounted(leftOut)
+                .setWarnings(monitor.warnings())
                 .setState(
                         monitor.warnings() == 0
                                 ? Outcome.State.COMPLETED
@@ -112,7 +117,7 @@ record SystemRestore(Method.Restore restore, RescueSystem system, Method files, 
         List<String> found = new ArrayList<>();
         for (String point : mounts.split("\0", 0)) {
             Path target = Path.of(RescueSystem.TARGET + point);
-            if (!table.mountPointOf(target).equals(target) && hasEntries(piece, point)) {
+            if (!table.isMountPoint(target) && hasEntries(piece, point)) {
                 found.add(point);
             }
         }

@@ -201,7 +201,7 @@ final class BtrfsSnapshotManager {
         MountTable table = MountTable.read();
         List<String> problems = new ArrayList<>();
         for (Path mount : recordedMounts(journal)) {
-            if (!table.mountPointOf(mount).equals(mount) || !table.typeOf(mount).equals("btrfs")) {
+            if (!table.isMountPoint(mount) || !table.typeOf(mount).equals("btrfs")) {
                 problems.add(mount + " (it is not mounted)");
                 continue;
             }

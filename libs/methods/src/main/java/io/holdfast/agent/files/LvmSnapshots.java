@@ -162,7 +162,7 @@ public final class LvmSnapshots {
     private void detach() throws IOException {
         if (Files.exists(mountPoint())) {
             Path point = mountPoint().toRealPath();
-            if (MountTable.read().mountPointOf(point).equals(point)) {
+            if (MountTable.read().isMountPoint(point)) {
                 run(ExternalProgram.of("umount", "-n", "--lazy", point.toString()));
             }
             Files.delete(point);

@@ -72,12 +72,16 @@ public final class MountTable {
     }
 
     /** The mount point of the file system that a path without symlinks is on. */
-    public Path mountPointOf(Path path) {
+    Path mountPointOf(Path path) {
         Path at = path;
         while (!mountsByPoint.containsKey(at) && at.getParent() != null) {
             at = at.getParent();
         }
         return at;
+    }
+
+    public boolean isMountPoint(Path path) {
+        return mountPointOf(path).equals(path);
     }
 
     Optional<Mount> mountOf(Path path) {

@@ -193,7 +193,7 @@ final class SnapshotViewBuilder {
             boolean isBtrfs = isBtrfs(absolute(path));
             if (path.length > 0
                     && !(isBtrfs && stat.inode() == BtrfsIoctls.SUBVOLUME_ROOT_INODE)
-                    && !mounts.mountPointOf(absolute(path)).equals(absolute(path))) {
+                    && !mounts.isMountPoint(absolute(path))) {
                 return;
             }
             view.mapToLive(path, "no source is on it");

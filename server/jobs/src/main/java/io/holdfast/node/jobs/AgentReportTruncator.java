@@ -1,6 +1,5 @@
 package io.holdfast.node.jobs;
 
-import com.google.common.collect.Iterables;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
@@ -123,7 +122,11 @@ public final class AgentReportTruncator {
                 .limit(MAX_MOUNT_POINTS)
                 .filter(path -> LogSanitizer.of(path).equals(path))
                 .forEach(truncated::addMounted);
-        truncated.addAllUnmounted(Iterables.limit(outcome.getUnmountedList(), MAX_MOUNT_POINTS));
+        outcome.getUnmountedList().stream()
+                .limit(MAX_MOUNT_POINTS)
+                .filter(path ->
+                        path.length() <= Identifier.MAX_CHARS && LogSanitizer.of(path).equals(path))
+                .forEach(truncated::addUnmounted);
         outcome.getHalfRestoredList().stream()
                 .filter(path -> path.length() <= MAX_CHARS)
                 .limit(MAX_MOUNT_POINTS)

@@ -11,8 +11,10 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.WalSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -101,6 +103,7 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
             confirm(
                     job,
                     after,
+                    outcome.getUnmountedList(),
                     () ->
                             InPlaceRestores.sourcesConfirmedBy(job)
                                     .filter(source -> !WalSource.isBase(source)));
@@ -136,15 +139,25 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
                 .toList();
     }
 
-    /** If the catalogs are unavailable, the sources stay unconfirmed and the job continues. */
     private void confirm(JobRecord job, long fromMicros, Supplier<Stream<String>> provenSources)
+            throws InterruptedException {
+        confirm(job, fromMicros, List.of(), provenSources);
+    }
+
+    /** If the catalogs are unavailable, the sources stay unconfirmed and the job continues. */
+    private void confirm(
+            JobRecord job,
+            long fromMicros,
+            List<String> leftOut,
+            Supplier<Stream<String>> provenSources)
             throws InterruptedException {
         try {
             List<String> sources = provenSources.get().toList();
             for (int i = 0; i < MAX_ATTEMPTS && !sources.isEmpty(); i++) {
                 MachinesInService machines = MachinesInService.of(stateStore.state(), job.client());
                 MachinesInService next =
-                        withJobMachineInService(stateStore.state(), job, sources, fromMicros);
+                        withJobMachineInService(
+                                stateStore.state(), job, sources, leftOut, fromMicros);
                 if (Set.copyOf(next.changes()).equals(Set.copyOf(machines.changes()))) {
                     return;
                 }
@@ -159,9 +172,26 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
      * Returns the service record with the job's machine in service for these sources. Pure.
      *
      * @param confirmingJob the job that established the machine's data
+     * @param leftOut the folders that it did not restore, which the other machine keeps
      */
     static MachinesInService withJobMachineInService(
-            ClusterState state, JobRecord confirmingJob, List<String> sources, long fromMicros) {
+            ClusterState state,
+            JobRecord confirmingJob,
+            List<String> sources,
+            List<String> leftOut,
+            long fromMicros) {
+        List<String> written =
+                sources.stream()
+                        .filter(source ->
+                                leftOut.stream()
+                                        .noneMatch(folder -> ClientResource.isIn(source, folder)))
+                        .toList();
+        List<String> excepted =
+                new ArrayList<>(InPlaceRestores.foldersLeftOutdatedBy(confirmingJob));
+        leftOut.stream()
+                .filter(folder ->
+                        written.stream().anyMatch(source -> ClientResource.isIn(folder, source)))
+                .forEach(excepted::add);
         Site machine = JobMachine.siteOf(confirmingJob, StateQueries.of(state));
         long restored = InPlaceRestores.restorePointMicros(state, confirmingJob);
         ToLongBiFunction<Site, String> known =
@@ -174,12 +204,12 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
                                 confirmingJob.openedMicros());
         return MachinesInService.of(state, confirmingJob.client())
                 .withMachineInService(
-                        sources,
+                        written,
                         machine,
                         fromMicros,
                         source -> Math.max(restored, known.applyAsLong(machine.peer(), source)))
                 .withMachineInService(
-                        InPlaceRestores.foldersLeftOutdatedBy(confirmingJob),
+                        excepted,
                         machine.peer(),
                         fromMicros + 1,
                         folder -> known.applyAsLong(machine, folder));

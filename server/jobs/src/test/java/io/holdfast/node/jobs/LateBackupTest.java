@@ -39,7 +39,7 @@ class LateBackupTest {
     private void confirm(JobRecord job, List<String> sources) {
         dr.apply(
                 MachineConfirmer.withJobMachineInService(
-                                dr.state(), job, sources, job.openedMicros() + 1)
+                                dr.state(), job, sources, List.of(), job.openedMicros() + 1)
                         .toCommand());
     }
 

@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
+import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import java.util.List;
 import java.util.Map;
@@ -75,6 +78,24 @@ class SystemBackupTest {
         assertThat(confirmedBy("rescue:/system", "rescue://system"))
                 .containsExactly("/", "/srv", "rescue://system");
         assertThat(confirmedBy("srv", "/srv")).containsExactly("/srv");
+    }
+
+    @Test
+    void aRescueDoesNotConfirmAFileSystemThatItLeftOut() {
+        TestCluster dr = cluster.failover(new Epoch(2, Site.DR));
+        JobRecord job = dr.backup(TestCluster.CRIT, 2);
+        List<String> sources = List.of("/", "/srv", "/share/www");
+
+        MachinesInService machines =
+                MachineConfirmer.withJobMachineInService(
+                        dr.state(),
+                        job,
+                        sources,
+                        List.of("/media/disk", "/share"),
+                        job.openedMicros());
+
+        assertThat(machines.unconfirmedSources(sources, Site.DR, Long.MAX_VALUE))
+                .containsExactlyInAnyOrder("/media/disk", "/share", "/share/www");
     }
 
     @Test
