@@ -86,11 +86,7 @@ public record BackupRules(
 
     public BackupRules {
         exclude = List.copyOf(exclude);
-        if (exclude.size() > MAX_PATTERNS) {
-            throw new FormatException(
-                    "client exclude", exclude.size() + " patterns", "at most " + MAX_PATTERNS);
-        }
-        exclude.forEach(pattern -> ResourceInfo.requireText("client exclude", pattern));
+        requirePatterns("client exclude", exclude);
         if (excludeLarger.isPresent() && excludeLarger.get() < 1000) {
             throw new FormatException(
                     "client excludeLarger",
@@ -197,5 +193,13 @@ public record BackupRules(
         }
         bandwidth.ifPresent(bytes -> info.put(BANDWIDTH_KEY, ByteSize.of(bytes)));
         quota.ifPresent(bytes -> info.put(PolicyResource.QUOTA, PolicyResource.formatQuota(bytes)));
+    }
+
+    static void requirePatterns(String field, List<String> patterns) {
+        if (patterns.size() > MAX_PATTERNS) {
+            throw new FormatException(
+                    field, patterns.size() + " patterns", "at most " + MAX_PATTERNS);
+        }
+        patterns.forEach(pattern -> ResourceInfo.requireText(field, pattern));
     }
 }

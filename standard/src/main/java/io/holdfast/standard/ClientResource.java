@@ -360,10 +360,13 @@ public record ClientResource(
         return sources.contains(sourcePath())
                         && (sources.size() == 1 || sources.stream().noneMatch(Source::isNamed))
                 ? List.of()
-                : sources.stream()
-                        .filter(one ->
-                                sources.stream().noneMatch(s -> !s.equals(one) && isIn(one, s)))
-                        .toList();
+                : outermost(sources);
+    }
+
+    private static List<String> outermost(List<String> sources) {
+        return sources.stream()
+                .filter(one -> sources.stream().noneMatch(s -> !s.equals(one) && isIn(one, s)))
+                .toList();
     }
 
     /** Returns the outermost sources. For a whole system they omit {@code /}, which only a rescue image restores. */
@@ -371,10 +374,7 @@ public record ClientResource(
         if (!rules.system()) {
             return parts().isEmpty() ? List.of(sourcePath()) : parts();
         }
-        List<String> own = sources.stream().filter(source -> !source.equals("/")).toList();
-        return own.stream()
-                .filter(one -> own.stream().noneMatch(s -> !s.equals(one) && isIn(one, s)))
-                .toList();
+        return outermost(sources.stream().filter(source -> !source.equals("/")).toList());
     }
 
     /** Like {@link #sourcePath}, for a backup of the whole client. */

@@ -24,7 +24,6 @@ public record GroupResource(
         List<String> exclude) {
     public static final String EXCLUDE_KEY = "exclude";
 
-    private static final int MAX_PATTERNS = 500;
     private static final String STAND_INS_ONLY_KEY = "standInsOnly";
 
     public GroupResource {
@@ -33,11 +32,7 @@ public record GroupResource(
         ResourceInfo.requireText("group policy", policy);
         ResourceInfo.requireText("group device", device);
         exclude = List.copyOf(exclude);
-        if (exclude.size() > MAX_PATTERNS) {
-            throw new FormatException(
-                    "group exclude", exclude.size() + " patterns", "at most " + MAX_PATTERNS);
-        }
-        exclude.forEach(pattern -> ResourceInfo.requireText("group exclude", pattern));
+        BackupRules.requirePatterns("group exclude", exclude);
     }
 
     public GroupResource(

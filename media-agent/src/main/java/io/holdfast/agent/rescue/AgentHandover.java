@@ -1,5 +1,6 @@
 package io.holdfast.agent.rescue;
 
+import io.holdfast.agent.files.TreeRemoval;
 import io.holdfast.agent.piece.JobMonitor;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,14 +47,14 @@ record AgentHandover(Path root, Path original, Path own) {
         }
         Path folder = restored.resolveSibling(own.getFileName());
         if (!folder.equals(restored)) {
-            RescueImage.deleteTree(folder); // of an interrupted attempt
+            TreeRemoval.remove(folder); // of an interrupted attempt
             Files.move(restored, folder);
         }
         for (String name : DROPPED) {
-            RescueImage.deleteTree(folder.resolve(name));
+            TreeRemoval.remove(folder.resolve(name));
         }
         for (String name : COPIED) {
-            RescueImage.deleteTree(folder.resolve(name));
+            TreeRemoval.remove(folder.resolve(name));
             copyTree(own.resolve(name), folder.resolve(name));
         }
         Path link = unitLink(original);

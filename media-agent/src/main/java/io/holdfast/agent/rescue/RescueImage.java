@@ -1,8 +1,7 @@
 package io.holdfast.agent.rescue;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import com.google.common.io.Resources;
+import io.holdfast.agent.files.TreeRemoval;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.DumpWriter;
@@ -54,14 +53,14 @@ final class RescueImage {
         Files.write(
                 settings.resolve("site.conf"),
                 Resources.toByteArray(Resources.getResource(RescueImage.class, "site.conf")));
-        deleteTree(scratch);
+        TreeRemoval.remove(scratch);
         Files.createDirectory(scratch);
         try {
             if (!isCurrent(rear, monitor)) {
                 build(rear, monitor);
             }
         } finally {
-            deleteTree(scratch);
+            TreeRemoval.remove(scratch);
         }
     }
 
@@ -93,7 +92,7 @@ final class RescueImage {
     private void build(ExternalProgram rear, JobMonitor monitor) throws IOException {
         monitor.say("rescue", "building a new rescue image");
         Files.deleteIfExists(record);
-        deleteTree(image.resolveSibling(""));
+        TreeRemoval.remove(image.resolveSibling(""));
         DurableFile.write(
                 settings.resolve(ID),
                 UUID.randomUUID().toString().getBytes(StandardCharsets.UTF_8));
@@ -147,11 +146,5 @@ final class RescueImage {
 
     private static String read(Path file) throws IOException {
         return Files.exists(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";
-    }
-
-    static void deleteTree(Path path) throws IOException {
-        if (Files.exists(path)) {
-            MoreFiles.deleteRecursively(path, RecursiveDeleteOption.ALLOW_INSECURE);
-        }
     }
 }

@@ -122,13 +122,13 @@ public final class RescueCommand extends ApiCommand {
         try (BackupReader reader =
                 new BackupReader(new ClusterBackups(connect()), passphraseFile, null)) {
             if (imageOnly) {
-                writeImage(reader.open(backup), choice, output);
+                writeImage(reader, choice, output);
                 output.result(new Rescue(backup.piece(), image, null, null), "");
                 return ExitCode.DONE;
             }
             Site site = activeSite(cluster);
             ResourceView placed = atSite(cluster, client, site);
-            writeImage(reader.open(backup), choice, output);
+            writeImage(reader, choice, output);
             join = invite(cluster, placed, site, reader.passphrase());
         }
         String restore = "holdfast restore " + backup.piece() + ":" + ClientResource.RESCUE_SOURCE;
@@ -223,11 +223,12 @@ public final class RescueCommand extends ApiCommand {
         return client;
     }
 
-    private void writeImage(PieceReader piece, BackupSelection choice, CommandOutput output)
+    private void writeImage(BackupReader reader, BackupSelection choice, CommandOutput output)
             throws IOException {
         if (imageFile == null) {
             return;
         }
+        PieceReader piece = reader.open(choice.piece());
         ManifestEntry image =
                 piece.entry(choice.path() + "/" + ClientResource.RESCUE_IMAGE)
                         .orElseThrow(() -> BackupReadCommand.notInBackup(choice));
