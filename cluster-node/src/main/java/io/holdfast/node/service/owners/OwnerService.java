@@ -132,7 +132,7 @@ public final class OwnerService implements OwnerApi {
         Optional<Moment> until =
                 validJudgement
                         .filter(Judgement::satisfied)
-                        .filter(j -> j.test().source().equals(view.sourcePath()))
+                        .filter(j -> j.test().source().equals(view.backupRoot()))
                         .filter(j ->
                                 BackupMarks.of(state, client.id())
                                         .isCleanAt(j.test().point().micros()))
@@ -141,7 +141,7 @@ public final class OwnerService implements OwnerApi {
         return new Owned(
                 client.id(),
                 view.name(),
-                view.sources(),
+                view.allSources(),
                 view.retired(),
                 view.owner(),
                 owner.map(o -> ClientOwnership.portalUsers(state, o)).orElse(List.of()),

@@ -121,7 +121,7 @@ public final class RestoreTestVerdicts {
                         || !newest.info()
                                 .getOrDefault(STATEMENT_KEY, "")
                                 .contains(
-                                        "\"source\":" + ApiJson.print(client.view().sourcePath())));
+                                        "\"source\":" + ApiJson.print(client.view().backupRoot())));
     }
 
     static boolean isSatisfied(Resource verdict) {

@@ -114,8 +114,9 @@ final class ChangeImpactAnalyzer {
             if (now != null && !now.retired()) {
                 Optional<SourcePattern> pattern = SourcePattern.in(now.sources());
                 for (String was :
-                        FoundGuests.expand(before.state(), client, client.view().sources())) {
-                    if (now.sources().stream().noneMatch(s -> ClientResource.isIn(was, s))
+                        FoundGuests.expand(before.state(), client, client.view().allSources())) {
+                    if (!now.allSources().contains(was)
+                            && now.sources().stream().noneMatch(s -> ClientResource.isIn(was, s))
                             && pattern.flatMap(all -> all.nameIn(was)).isEmpty()) {
                         dropped.add(was + " of client " + now.name());
                     }

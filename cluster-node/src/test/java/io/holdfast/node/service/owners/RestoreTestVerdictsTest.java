@@ -127,6 +127,18 @@ class RestoreTestVerdictsTest {
     }
 
     @Test
+    void aVerdictOnAFolderSaysNothingOfTheWholeSystem() {
+        cluster.put(verdict(ADA, TestCluster.CRIT, tested, true));
+        cluster.set(TestCluster.CRIT, Map.of("system", "true"));
+
+        assertThat(after(0, "crit").certification()).isEqualTo(Certification.UNKNOWN);
+        assertThat(
+                        RestoreTestVerdicts.isTestDue(
+                                cluster.state(), cluster.lookup().client("crit"), tested))
+                .isTrue();
+    }
+
+    @Test
     void theNewestTestCountsAndANoNeverEnds() {
         cluster.put(verdict(ADA, TestCluster.CRIT, tested, false))
                 .put(verdict(ADA, TestCluster.CRIT, tested.minusSeconds(60), true));

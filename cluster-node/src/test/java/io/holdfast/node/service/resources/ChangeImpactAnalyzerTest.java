@@ -16,6 +16,7 @@ import io.holdfast.standard.Resource;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -39,6 +40,18 @@ class ChangeImpactAnalyzerTest {
         return new StateCommand.PutResource(
                 ResourceView.of(resource, -1).with(field, value).toResource(),
                 StateCommand.ANY_VERSION);
+    }
+
+    @Test
+    void aSystemThatIsNoLongerBackedUpIsALoss() {
+        StateQueries folder = StateQueries.of(now);
+        StateQueries system =
+                TestCluster.create().set(TestCluster.CRIT, Map.of("system", "true")).lookup();
+
+        assertThat(ChangeImpactAnalyzer.droppedSources(folder, system)).isEmpty();
+        assertThat(ChangeImpactAnalyzer.droppedSources(system, system)).isEmpty();
+        assertThat(ChangeImpactAnalyzer.droppedSources(system, folder))
+                .containsExactly("/ of client crit", "rescue://system of client crit");
     }
 
     @Test

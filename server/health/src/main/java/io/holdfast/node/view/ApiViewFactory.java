@@ -339,7 +339,7 @@ public final class ApiViewFactory {
     }
 
     private static String source(StateQueries.Client client) {
-        return Source.input(client.view().address(), client.view().sourcePath(), List.of())
+        return Source.input(client.view().address(), client.view().backupRoot(), List.of())
                 .toString();
     }
 

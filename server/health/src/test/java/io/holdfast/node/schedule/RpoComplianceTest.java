@@ -13,6 +13,7 @@ import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.Job;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Retention;
 import java.time.Duration;
@@ -83,6 +84,20 @@ class RpoComplianceTest {
         Duration after = Duration.of(point.dueMicros() - point.lastGoodMicros(), ChronoUnit.MICROS);
         assertThat(after.plus(point.backupDuration())).isBetween(Duration.ofHours(1), TARGET);
         assertThat(point.isTooSlow()).isFalse();
+    }
+
+    @Test
+    void aBackupOfTheWholeSystemCounts() {
+        cluster.set(TestCluster.CRIT, Map.of("system", "true"));
+        Job system =
+                JobPlanner.backup(
+                        cluster.lookup(),
+                        cluster.lookup().client("crit"),
+                        TestCluster.jobId(1),
+                        TestCluster.pieceId(1));
+        JobRecord job = cluster.complete(cluster.open(system, "backup", TestCluster.CRIT, "full"));
+
+        assertThat(point().lastGoodMicros()).isEqualTo(job.openedMicros());
     }
 
     /** The clock was ahead for a moment, and backups were made in that time. */

@@ -160,7 +160,7 @@ public record RpoCompliance(
         History history =
                 History.of(
                         queries.state().jobsOf(client.id()),
-                        new History.Query(client.view().sourcePath(), atBothSites),
+                        new History.Query(client.view().backupRoot(), atBothSites),
                         nowMicros);
         List<JobRecord> good = history.goodBackups;
         long durationMicros = history.slowestMicros();

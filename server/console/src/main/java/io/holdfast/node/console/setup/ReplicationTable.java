@@ -180,7 +180,7 @@ public record ReplicationTable(
             }
         }
         for (ClientResource c : clients) {
-            Identifier input = Source.input(c.address(), c.sourcePath(), List.of());
+            Identifier input = Source.input(c.address(), c.backupRoot(), List.of());
             uses.add(new Use("client " + c.name(), input, List.of(c.name())));
         }
         return uses;
