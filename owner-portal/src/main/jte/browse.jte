@@ -31,7 +31,7 @@
         </ul>
         <p class="note">Tick what you want on this page, or nothing for the whole folder. @if(model.entries().size() > OwnerRestoreController.PAGE_SIZE)<a href="${model.folderLink(model.path()) + "&skip=" + (model.offset() + OwnerRestoreController.PAGE_SIZE)}">Next ${OwnerRestoreController.PAGE_SIZE}</a>@endif</p>
       @endif
-      @if(!model.backup().dumps().isEmpty())<p class="note">Of ${String.join(", ", model.backup().dumps())} you get the files of a dump, in a new folder. The backup team can restore the database itself.</p>@endif
+      @if(!model.backup().dumps().isEmpty())<p class="note">Of ${String.join(", ", model.backup().dumps())} you get the files of a dump, in a new folder. The backup team can restore the database, guest or system itself.</p>@endif
       @template.where(stay, system, model.otherTargets())
       <div class="row"><button class="btn primary">Continue</button>@if(model.downloadable())<button class="btn" formaction="/systems/${system.id().toString()}/download">Download</button>@endif<a class="btn quiet" href="/">Not now</a></div>
       @if(model.downloadable())<p class="note">Download gives you one ticked file, or a folder as zip. It passes through the backup server and this portal, which could read it.</p>@endif

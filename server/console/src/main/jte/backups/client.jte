@@ -32,6 +32,9 @@
   @if(client.trouble() != null && (alert == null || !alert.what().equals(client.trouble())))
     <div class="notice bad gap2">@template.kit.i("cross")<div>${ActionItem.toPageText(client.trouble())}.</div>@if(!model.jobs().isEmpty())<a class="btn" href="/jobs/${model.jobs().getFirst().id().toString()}">See its newest job</a>@endif</div>
   @endif
+  @for(var gone : model.vanishedGuests(visit.status()))
+    <div class="notice warn gap2">@template.kit.i("warn")<div>${gone.what()}.</div>@template.kit.cli(gone.next())</div>
+  @endfor
   @template.backups.unknown(model.history())
   @if(!days.isEmpty())
     <section class="block" aria-labelledby="days">
@@ -73,7 +76,7 @@
   <section class="block" aria-labelledby="facts">
     <header><h2 id="facts">Set up</h2>@if(visit.rights().may(Permission.CLIENTS, model.resource()))<a href="${PageLinks.to("/do/client/set", "0", name, "back", here)}">Edit</a>@endif</header>
     <dl class="kv">
-      <dt>Data</dt><dd>${String.join(", ", setUp.sources())}@if(client.sizeBytes() > 0), ${Sizes.of(client.sizeBytes())}@endif</dd>
+      <dt>Data</dt><dd>${setUp.sourcesText()}@if(client.sizeBytes() > 0), ${Sizes.of(client.sizeBytes())}@endif</dd>
       <dt>Agent</dt><dd>@if(setUp.roaming())${plan.connected() == null ? "roaming" : plan.roamingWords()}; reported after ${io.holdfast.standard.TimeSpan.of(setUp.awayLimit())} without a backup@else${setUp.address().toString()}@endif</dd>
       <dt>At DR</dt><dd>${setUp.drAddress().map(Object::toString).orElse(setUp.roaming() ? "it dials DR, too" : "no stand-in: DR backs up the client itself if it answers and its group allows that")}@if(io.holdfast.node.console.setup.StandInPage.isAvailable(visit)) <a class="noprint" href="${here}/stand-in">${setUp.drAddress().isEmpty() ? "Add a stand-in" : "Change the stand-in"}</a>@endif</dd>
       <dt>Policy</dt><dd><a href="/policies">${client.policy()}</a>, of group ${client.group()}</dd>

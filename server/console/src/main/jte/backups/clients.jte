@@ -63,7 +63,7 @@
         <tr data-href="${PageLinks.clientPage(client.name())}">
           @if(selects)<td class="pick"><label><input type="checkbox" form="selection" name="client" value="${client.name()}"><span class="sr">Select ${client.name()}</span></label></td>@endif
           <td><a href="${PageLinks.clientPage(client.name())}">${client.name()}</a>@if(client.retired()) <span class="tag">retired</span>@elseif(client.critical()) <span class="tag">critical</span>@endif
-            <small class="soft">${JobLabels.abbreviate(String.join(", ", model.resource(client).sources()))}</small></td>
+            <small class="soft">${JobLabels.abbreviate(model.resource(client).sourcesText())}</small></td>
           <td>@template.backups.strip(days = DailyStatusChart.recentDays(client.strip()))</td>
           <td>@template.kit.time(visit, client.newest())
             @if(ClientsPage.needsAttention(client))<small class="bad nowrap">@template.kit.i("cross") needs attention</small>@elseif(client.newest() != null && !client.atBoth() && model.hasTwoSites())<small class="warn">@template.kit.i("half") at one site only</small>@endif</td>

@@ -18,7 +18,7 @@
     <div class="notice gap">@template.kit.i("info")<div>The newer backup of ${PageFormat.date(model.backups().getFirst().backupTime())} is ${model.backups().getFirst().facts().labelWords()}.</div></div>
   @endif
   @if(!piece.dumps().isEmpty())
-    <div class="notice gap">@template.kit.i("info")<div>This page restores a database, disk or guest as files. To restore it as what it was:@for(String dump : piece.dumps()) <a href="${PageLinks.to("/do/restore", "0", piece.piece() + ":" + dump)}">${dump}</a>@endfor</div></div>
+    <div class="notice gap">@template.kit.i("info")<div>This page restores a database, disk, guest or system as files. To restore it as what it was:@for(String dump : piece.dumps()) @if(dump.equals(io.holdfast.standard.ClientResource.RESCUE_SOURCE))<code>${PageLinks.command("rescue", piece.piece().toString(), "--output", "rescue.iso")}</code>@else<a href="${PageLinks.to("/do/restore", "0", piece.piece() + ":" + dump)}">${dump}</a>@endif@endfor</div></div>
   @endif
   <div class="cols wide">
     <section class="stack" aria-labelledby="path">

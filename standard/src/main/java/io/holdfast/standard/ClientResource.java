@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -389,6 +390,14 @@ public record ClientResource(
                         .flatMap(List::stream)
                         .toList()
                 : parts();
+    }
+
+    /** Names the sources for people, as in {@code whole system, postgres://shop}. */
+    public String sourcesText() {
+        return rules.system()
+                ? Stream.concat(Stream.of("whole system"), separateSources().stream())
+                        .collect(Collectors.joining(", "))
+                : String.join(", ", sources);
     }
 
     /** Returns the sources, with those that {@link BackupRules#system} adds. */

@@ -204,7 +204,7 @@ public record ClientView(
         public static Facts of(ClientResource client, boolean revoked) {
             return new Facts(
                     client.group(),
-                    client.retired() ? "retired" : String.join(", ", client.sources()),
+                    client.retired() ? "retired" : client.sourcesText(),
                     client.address().toString(),
                     client.drAddress().map(Endpoint::toString).orElse(null),
                     client.critical(),

@@ -31,6 +31,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The model of one client's page.
@@ -157,11 +158,18 @@ public record ClientPage(
 
     /** Returns the problem that reports this client's suspect or bad backups, if any. */
     public Optional<StatusView.Need> ransomwareAlert(StatusView status) {
+        return needs(status, "suspect-backup|bad-backup").findFirst();
+    }
+
+    public List<StatusView.Need> vanishedGuests(StatusView status) {
+        return needs(status, "vanished").toList();
+    }
+
+    private Stream<StatusView.Need> needs(StatusView status, String kinds) {
         return status.needs().stream()
                 .filter(need ->
-                        need.kind().matches("suspect-backup|bad-backup")
-                                && need.subject().equals("client " + resource.name()))
-                .findFirst();
+                        need.kind().matches(kinds)
+                                && need.subject().equals("client " + resource.name()));
     }
 
     /** Describes the time range to which a WAL backup can restore. */
