@@ -118,6 +118,9 @@ public final class JobOrderFactory {
                     .distinct()
                     .forEach(backup::addExclude);
         }
+        if (pair.input().has(Source.LOCAL_FILE_SYSTEMS)) {
+            backup.addAllExclude(OwnerRestoreParams.copyPatterns(queries.state(), job.client()));
+        }
         return JobOrder.newBuilder()
                 .setContext(context)
                 .setJob(WireCodec.bytes(job.id()))

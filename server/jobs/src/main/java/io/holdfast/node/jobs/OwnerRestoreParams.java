@@ -5,6 +5,7 @@ import io.holdfast.agent.orders.OwnerPermitCrypto;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.state.ClientOwnership;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.JobRecord;
@@ -67,6 +68,18 @@ public final class OwnerRestoreParams {
                 .map(folder -> path.substring(folder.length() + 1))
                 .filter(name ->
                         name.matches("(" + OwnerApi.TEST + "|" + OwnerApi.COPY + ")[\\w-]{1,40}"));
+    }
+
+    /** Returns the exclude patterns for the owner's copies. No folder is outside a whole system, and each test would double its backup. */
+    static List<String> copyPatterns(ClusterState state, UUID client) {
+        return StateResources.find(state, Resource.Type.CLIENT, client)
+                .flatMap(resource -> ClientOwnership.ownerOf(state, resource))
+                .flatMap(OwnerResource::testFolder)
+                .map(folder ->
+                        List.of(
+                                folder + "/" + OwnerApi.TEST + "*",
+                                folder + "/" + OwnerApi.COPY + "*"))
+                .orElse(List.of());
     }
 
     public static boolean isRestoreTest(JobRecord job) {

@@ -2,6 +2,7 @@ package io.holdfast.node.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.state.MachinesInService;
@@ -13,10 +14,13 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -69,8 +73,34 @@ class SystemBackupTest {
     }
 
     @Test
+    void anOwnersCopiesAreNotBackedUpWithTheSystem() {
+        cluster.put(
+                        new OwnerResource(
+                                        "finance",
+                                        List.of(),
+                                        Optional.of("/var/tests"),
+                                        Optional.empty())
+                                .toResource(new UUID(0x0e, 1)))
+                .set(TestCluster.CRIT, Map.of("owner", "finance"));
+
+        assertThat(
+                        JobOrderFactory.backupOrder(
+                                        cluster.lookup(),
+                                        backup,
+                                        RequestContext.getDefaultInstance())
+                                .getBackup()
+                                .getExcludeList())
+                .containsExactly("/var/tests/test-*", "/var/tests/copy-*");
+    }
+
+    @Test
     void plansAndWarmCopiesNeverRestoreTheSystem() {
         assertThat(client.view().separateSources()).containsExactly("/srv", "postgres://shop");
+    }
+
+    @Test
+    void listsNameTheSystem() {
+        assertThat(client.view().sourcesText()).isEqualTo("whole system, /srv, postgres://shop");
     }
 
     @Test
