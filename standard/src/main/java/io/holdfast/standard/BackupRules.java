@@ -195,6 +195,11 @@ public record BackupRules(
         quota.ifPresent(bytes -> info.put(PolicyResource.QUOTA, PolicyResource.formatQuota(bytes)));
     }
 
+    /** Returns the exclude pattern that matches only this path. */
+    public static String literalPattern(String path) {
+        return path.replaceAll("[\\\\*?\\[\\]{}]", "\\\\$0");
+    }
+
     static void requirePatterns(String field, List<String> patterns) {
         if (patterns.size() > MAX_PATTERNS) {
             throw new FormatException(

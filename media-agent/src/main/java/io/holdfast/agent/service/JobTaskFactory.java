@@ -26,6 +26,7 @@ import io.holdfast.agent.stream.StreamBackup;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.TempFileFolder;
+import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -41,6 +42,8 @@ import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -102,6 +105,20 @@ final class JobTaskFactory {
         };
     }
 
+    /** Whoever could read one backup of a system would otherwise have this agent's keys, also after a key rotation. */
+    private BackupOrder withoutIdentity(BackupOrder order) {
+        Path folder = options.tls().folder().orElse(null);
+        if (folder == null) {
+            return order;
+        }
+        try {
+            String pattern = BackupRules.literalPattern(folder.toRealPath().toString());
+            return order.toBuilder().addExclude(pattern).build();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     private JobTask backupTask(UUID id, JobOrder order, BackupOrder backupOrder, Epoch epoch) {
         Identifier input = Identifier.parse(order.getInput());
         Identifier output = Identifier.parse(order.getOutput());
@@ -124,7 +141,15 @@ final class JobTaskFactory {
                         .withWorkers(options.workers());
         ClientKeys keys = options.keys().get();
         Method.Backup backup =
-                new Method.Backup(input, piece, keys, incremental, epoch, backupOrder);
+                new Method.Backup(
+                        input,
+                        piece,
+                        keys,
+                        incremental,
+                        epoch,
+                        input.has(Source.LOCAL_FILE_SYSTEMS)
+                                ? withoutIdentity(backupOrder)
+                                : backupOrder);
         Method.Transfer transfer =
                 backupOrder.getNamedCount() == 0
                         ? methods.forSource(input).source(backup)

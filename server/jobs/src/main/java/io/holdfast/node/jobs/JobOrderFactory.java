@@ -152,14 +152,13 @@ public final class JobOrderFactory {
         Stream<String> fromEach =
                 sources.stream()
                         .map(source ->
-                                negation + escapeGlob(source.substring(root.length())) + path);
+                                negation
+                                        + BackupRules.literalPattern(
+                                                source.substring(root.length()))
+                                        + path);
         return sources.stream().anyMatch(source -> path.startsWith(source + "/"))
                 ? Stream.of(pattern)
                 : fromEach;
-    }
-
-    private static String escapeGlob(String path) {
-        return path.replaceAll("[\\\\*?\\[\\]{}]", "\\\\$0");
     }
 
     /** Builds the order for the target's agent, which reads from a site that keeps the piece. */
