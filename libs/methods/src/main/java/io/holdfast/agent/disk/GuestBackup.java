@@ -67,7 +67,10 @@ final class GuestBackup {
                 live.disks().stream().filter(disk -> !skipped.contains(disk.name())).toList();
         reportOmissions(new GuestDefinition(xml), live, skipped);
         if (disks.isEmpty()) {
-            throw new JobFailed("Guest " + live.value("name") + " has no disk to back up");
+            throw new JobFailed(
+                    "Guest "
+                            + live.value("name")
+                            + " has no disk to back up. Remove it from the sources; libvirt://* takes except:NAME");
         }
         dump.add(DEFINITION_FILE, (xml + "\n").getBytes(StandardCharsets.UTF_8));
         if (host.virsh("list", "--all", "--autostart", "--uuid").contains(uuid)) {

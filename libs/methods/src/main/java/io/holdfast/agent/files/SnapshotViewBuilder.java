@@ -150,7 +150,7 @@ final class SnapshotViewBuilder {
             throw noSnapshotError(
                     source,
                     noSnapshotReason(absolute(source))
-                            + ". Move it to LVM or btrfs, or back it up without a snapshot");
+                            + ". Move it to LVM or btrfs, or back it up without a snapshot: holdfast client set NAME --snapshot=false");
         }
         if (stat.mountRoot() && (stat.mode() & Posix.S_IFMT) != Posix.S_IFDIR) {
             throw noSnapshotError(source, "it is a file that is mounted. Name its real path");
