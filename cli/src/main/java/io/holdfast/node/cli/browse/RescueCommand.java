@@ -129,7 +129,7 @@ public final class RescueCommand extends ApiCommand {
         }
         Optional<String> reminder =
                 gaps.map(text ->
-                        "That backup %s. After the reboot, restore that from another backup: holdfast restore %s:PATH --target PATH"
+                        "That backup %s. After the reboot, restore that from another backup: holdfast restore %s:PATH --target PATH --overwrite changed"
                                 .formatted(text, backup.clientName()));
         reminder.ifPresent(output::note);
         ResourceView client = ResourceLookup.requireClient(cluster, backup.client().toString());
