@@ -17,6 +17,7 @@ import io.holdfast.node.state.Timing;
 import io.holdfast.node.stores.CatalogReplicator;
 import io.holdfast.node.wal.WalShipping;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -63,6 +64,8 @@ final class JobWiring {
                         config, core.tls, issuer, core.revocations, stateStore::state, clock);
         JobRunner.Preparation preparation =
                 (job, lines) -> {
+                    // Until then, the storage of a node that has just started refuses every agent.
+                    core.revocations.awaitCurrent(Duration.ofSeconds(5));
                     dialInListener.requireAgentNotRefused(job);
                     credentials.renewIfRefused(job, core.rpcClients);
                     methodPush.prepare(job, lines);

@@ -482,7 +482,10 @@ class CertificateLifecycleTest {
                 RemoteException refusal = refused(channel);
                 assertThat(refusal).isInstanceOf(RemoteException.Unavailable.class);
                 assertThat(refusal).hasMessageContaining("has not read the cluster state");
-                list.setCurrent(true);
+                list.awaitCurrent(Duration.ofMillis(1));
+                assertThat(list.isCurrent()).isFalse();
+                Thread.ofVirtual().start(() -> list.setCurrent(true));
+                list.awaitCurrent(Duration.ofDays(1));
             }
             assertThat(
                             MediaAgentGrpc.newBlockingStub(channel)

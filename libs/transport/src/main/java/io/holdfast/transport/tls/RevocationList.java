@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -178,7 +179,16 @@ public final class RevocationList implements RevocationLookup {
     }
 
     /** Sets whether the list reflects the cluster state. Initially true. */
-    public void setCurrent(boolean value) {
+    public synchronized void setCurrent(boolean value) {
         current = value;
+        notifyAll();
+    }
+
+    /** Waits until the list is current, or the timeout has passed. */
+    public synchronized void awaitCurrent(Duration timeout) throws InterruptedException {
+        long end = System.nanoTime() + timeout.toNanos();
+        while (!current && end - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
+        }
     }
 }
