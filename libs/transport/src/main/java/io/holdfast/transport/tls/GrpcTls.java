@@ -1,5 +1,6 @@
 package io.holdfast.transport.tls;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.Attributes;
 import io.grpc.BindableService;
 import io.grpc.CallOptions;
@@ -49,6 +50,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -405,7 +407,7 @@ public final class GrpcTls {
             ManagedChannel managed = channel.get();
             long newest = tls.version();
             if (managed != null && tlsVersion.getAndSet(newest) != newest) {
-                managed.enterIdle();
+                dropConnection(managed);
             }
             if (managed != null && managed.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
                 long before = lastReconnectNanos.get();
@@ -455,6 +457,17 @@ public final class GrpcTls {
                     }
                 }
             };
+        }
+
+        /** A channel queues its commands while it is busy, so the next call could otherwise still use the old connection. */
+        private static void dropConnection(ManagedChannel managed) {
+            managed.enterIdle();
+            if (!managed.isShutdown()) {
+                // Queued behind enterIdle, and then run at once, since the state is another.
+                CountDownLatch done = new CountDownLatch(1);
+                managed.notifyWhenStateChanged(ConnectivityState.SHUTDOWN, done::countDown);
+                var _ = Uninterruptibles.awaitUninterruptibly(done, 1, TimeUnit.SECONDS);
+            }
         }
 
         private void requireNotRevoked(Attributes connection) throws CertificateException {
