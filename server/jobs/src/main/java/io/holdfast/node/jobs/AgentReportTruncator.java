@@ -118,15 +118,12 @@ public final class AgentReportTruncator {
                 .forEach(truncated::addSourceFiles);
         truncated.clearUpToDate().clearMounted().clearUnmounted().clearHalfRestored();
         truncated.addAllUpToDate(limitLines(outcome.getUpToDateList(), Identifier.MAX_CHARS));
-        outcome.getMountedList().stream()
-                .limit(MAX_MOUNT_POINTS)
-                .filter(path -> LogSanitizer.of(path).equals(path))
-                .forEach(truncated::addMounted);
-        outcome.getUnmountedList().stream()
-                .limit(MAX_MOUNT_POINTS)
-                .filter(path ->
-                        path.length() <= Identifier.MAX_CHARS && LogSanitizer.of(path).equals(path))
-                .forEach(truncated::addUnmounted);
+        truncated.addAllMounted(limitMountPoints(outcome.getMountedList()));
+        truncated.addAllUnmounted(limitMountPoints(outcome.getUnmountedList()));
+        if (truncated.getUnmountedCount() < outcome.getUnmountedCount()) {
+            // A restore would otherwise confirm the folders that were dropped from the list.
+            truncated.addUnmounted("/");
+        }
         outcome.getHalfRestoredList().stream()
                 .filter(path -> path.length() <= MAX_CHARS)
                 .limit(MAX_MOUNT_POINTS)
@@ -144,6 +141,14 @@ public final class AgentReportTruncator {
                 .setMethods(LogSanitizer.of(outcome.getMethods(), MAX_METHODS_CHARS))
                 .setAgentVersion(LogSanitizer.of(outcome.getAgentVersion(), MAX_VERSION_CHARS))
                 .build();
+    }
+
+    private static List<String> limitMountPoints(List<String> paths) {
+        return paths.stream()
+                .limit(MAX_MOUNT_POINTS)
+                .filter(path ->
+                        path.length() <= Identifier.MAX_CHARS && LogSanitizer.of(path).equals(path))
+                .toList();
     }
 
     /** At most one line for each source that a client may have. */

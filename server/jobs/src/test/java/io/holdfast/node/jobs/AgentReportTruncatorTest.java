@@ -8,6 +8,8 @@ import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class AgentReportTruncatorTest {
@@ -90,5 +92,22 @@ class AgentReportTruncatorTest {
 
         assertThat(said.getMountedList()).containsExactly("/data/disk");
         assertThat(said.getHalfRestoredList()).containsExactly("/data/a [2J ");
+    }
+
+    /** A restore confirms every folder that this list does not cover. */
+    @Test
+    void aShortenedListOfLeftOutMountPointsCoversEverything() {
+        List<String> many = IntStream.range(0, 200).mapToObj(i -> "/media/" + i).toList();
+        assertThat(leftOut(many.subList(0, 199), many.getLast())).hasSize(200).doesNotContain("/");
+
+        assertThat(leftOut(many, "/media/last")).hasSize(201).contains("/");
+        assertThat(leftOut(List.of("/a"), "/media/\u001b[2J")).containsExactly("/a", "/");
+        assertThat(leftOut(List.of("/a"), "/b".repeat(50_000))).containsExactly("/a", "/");
+    }
+
+    private static List<String> leftOut(List<String> first, String last) {
+        return AgentReportTruncator.truncate(
+                        Outcome.newBuilder().addAllUnmounted(first).addUnmounted(last).build())
+                .getUnmountedList();
     }
 }

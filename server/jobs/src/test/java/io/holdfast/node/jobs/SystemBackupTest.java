@@ -2,6 +2,7 @@ package io.holdfast.node.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
@@ -126,6 +127,25 @@ class SystemBackupTest {
 
         assertThat(machines.unconfirmedSources(sources, Site.DR, Long.MAX_VALUE))
                 .containsExactlyInAnyOrder("/media/disk", "/share", "/share/www");
+    }
+
+    @Test
+    void aRescueWithAShortenedListOfLeftOutFoldersConfirmsNone() {
+        TestCluster dr = cluster.failover(new Epoch(2, Site.DR));
+        JobRecord job = dr.backup(TestCluster.CRIT, 2);
+        List<String> sources = List.of("/", "/srv");
+        Outcome reported = Outcome.newBuilder().addUnmounted("/srv/a\tb").build();
+
+        MachinesInService machines =
+                MachineConfirmer.withJobMachineInService(
+                        dr.state(),
+                        job,
+                        sources,
+                        AgentReportTruncator.truncate(reported).getUnmountedList(),
+                        job.openedMicros());
+
+        assertThat(machines.unconfirmedSources(sources, Site.DR, Long.MAX_VALUE))
+                .isEqualTo(sources);
     }
 
     @Test
