@@ -26,6 +26,8 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the verdicts in a record prove, and for how long they count. */
 class RestoreTestVerdictsTest {
@@ -111,26 +113,15 @@ class RestoreTestVerdictsTest {
         assertThat(needsAfter(77)).containsExactly("test-due client crit");
     }
 
-    @Test
-    void aVerdictDoesNotOutliveItsSource() {
+    @ParameterizedTest
+    @CsvSource({"sourcePath, /data2", "system, true"})
+    void aVerdictEndsWhenTheSourcesChange(String field, String value) {
         cluster.put(verdict(ADA, TestCluster.CRIT, tested, true));
         assertThat(
                         RestoreTestVerdicts.isTestDue(
                                 cluster.state(), cluster.lookup().client("crit"), tested))
                 .isFalse();
-        cluster.set(TestCluster.CRIT, Map.of("sourcePath", "/data2"));
-        assertThat(after(0, "crit").certification()).isEqualTo(Certification.UNKNOWN);
-        assertThat(
-                        RestoreTestVerdicts.isTestDue(
-                                cluster.state(), cluster.lookup().client("crit"), tested))
-                .isTrue();
-    }
-
-    @Test
-    void aVerdictOnAFolderSaysNothingOfTheWholeSystem() {
-        cluster.put(verdict(ADA, TestCluster.CRIT, tested, true));
-        cluster.set(TestCluster.CRIT, Map.of("system", "true"));
-
+        cluster.set(TestCluster.CRIT, Map.of(field, value));
         assertThat(after(0, "crit").certification()).isEqualTo(Certification.UNKNOWN);
         assertThat(
                         RestoreTestVerdicts.isTestDue(
