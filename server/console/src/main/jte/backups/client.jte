@@ -33,7 +33,7 @@
     <div class="notice bad gap2">@template.kit.i("cross")<div>${ActionItem.toPageText(client.trouble())}.</div>@if(!model.jobs().isEmpty())<a class="btn" href="/jobs/${model.jobs().getFirst().id().toString()}">See its newest job</a>@endif</div>
   @endif
   @for(var gone : model.vanishedGuests(visit.status()))
-    <div class="notice warn gap2">@template.kit.i("warn")<div>${gone.what()}.</div>@template.kit.cli(gone.next())</div>
+    <div class="notice warn gap2">@template.kit.i("warn")<div>${gone.what()}. @template.kit.cli(gone.next())</div></div>
   @endfor
   @template.backups.unknown(model.history())
   @if(!days.isEmpty())

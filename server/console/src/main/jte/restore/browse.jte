@@ -1,5 +1,6 @@
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
+@import io.holdfast.standard.ClientResource
 @import io.holdfast.web.page.PageLinks
 @import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.restore.*
@@ -17,8 +18,12 @@
   @elseif(!model.backups().isEmpty() && model.backups().getFirst().backupTime().micros() > piece.backupTime().micros() && model.backups().getFirst().facts().label().compareTo(BackupLabel.INCOMPLETE) <= 0)
     <div class="notice gap">@template.kit.i("info")<div>The newer backup of ${PageFormat.date(model.backups().getFirst().backupTime())} is ${model.backups().getFirst().facts().labelWords()}.</div></div>
   @endif
-  @if(!piece.dumps().isEmpty())
-    <div class="notice gap">@template.kit.i("info")<div>This page restores a database, disk, guest or system as files. To restore it as what it was:@for(String dump : piece.dumps()) @if(dump.equals(io.holdfast.standard.ClientResource.RESCUE_SOURCE))<code>${PageLinks.command("rescue", piece.piece().toString(), "--output", "rescue.iso")}</code>@else<a href="${PageLinks.to("/do/restore", "0", piece.piece() + ":" + dump)}">${dump}</a>@endif@endfor</div></div>
+  !{var dumps = piece.dumps().stream().filter(dump -> !dump.equals(ClientResource.RESCUE_SOURCE)).toList();}
+  @if(!dumps.isEmpty())
+    <div class="notice gap">@template.kit.i("info")<div>This page restores a database, disk or guest as files. To restore it as what it was:@for(String dump : dumps) <a href="${PageLinks.to("/do/restore", "0", piece.piece() + ":" + dump)}">${dump}</a>@endfor</div></div>
+  @endif
+  @if(piece.dumps().contains(ClientResource.RESCUE_SOURCE) && !piece.lacks().contains(ClientResource.RESCUE_SOURCE))
+    <div class="notice gap">@template.kit.i("info")<div>To restore the whole system onto empty disks: @template.kit.cli(PageLinks.command("rescue", piece.piece().toString(), "--output", "rescue.iso"))</div></div>
   @endif
   <div class="cols wide">
     <section class="stack" aria-labelledby="path">
