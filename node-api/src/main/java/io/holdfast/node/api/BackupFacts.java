@@ -123,6 +123,20 @@ public record BackupFacts(
                 .toList();
     }
 
+    /** Says for which folders the backup has no current files, as in {@code lacks /srv}; empty if there is none. */
+    public Optional<String> folderGaps() {
+        return Stream.concat(
+                        folders(unconfirmed()).map(list -> "is unconfirmed for " + list).stream(),
+                        folders(lacks()).map(list -> "lacks " + list).stream())
+                .reduce((first, second) -> first + ", and " + second);
+    }
+
+    private static Optional<String> folders(List<String> sources) {
+        return sources.stream()
+                .filter(source -> !Source.isNamed(source))
+                .reduce((list, next) -> list + ", " + next);
+    }
+
     /** Whether this backup covers the path, so that its absence means that it was deleted. */
     public boolean showsDeletionOf(String path) {
         Predicate<String> covers = source -> ClientResource.isIn(path, Source.path(source));

@@ -3,7 +3,6 @@ package io.holdfast.node.cli.browse;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.tree.FileContent;
 import io.holdfast.chunk.ManifestEntry;
-import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
@@ -26,7 +25,6 @@ import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -39,7 +37,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -120,18 +117,14 @@ public final class RescueCommand extends ApiCommand {
         BackupSelection choice = select(cluster);
         PieceView backup = choice.piece();
         choice.print(output);
-        Optional<String> gaps = gapsOf(backup.facts());
+        Optional<String> gaps = backup.facts().folderGaps();
         if (gaps.isPresent() && choice.isNamedByClient(name)) {
             throw CliException.refused(
                     "Refused: that backup " + gaps.get() + ". Nothing was restored.",
                     "To use it anyway, name it: holdfast rescue %s --output FILE. For an older one, add --at TIME."
                             .formatted(backup.piece()));
         }
-        Optional<String> reminder =
-                gaps.map(text ->
-                        "That backup %s. After the reboot, restore that from another backup: holdfast restore %s:PATH --target PATH --overwrite changed"
-                                .formatted(text, backup.clientName()));
-        reminder.ifPresent(output::note);
+        gaps.ifPresent(text -> output.note("That backup " + text + "."));
         ResourceView client = ResourceLookup.requireClient(cluster, backup.client().toString());
         String image = imageFile == null ? null : imageFile.toAbsolutePath().toString();
         JoinShellSnippet join;
@@ -161,25 +154,7 @@ public final class RescueCommand extends ApiCommand {
         JobView job = JobCommandSupport.await(cluster, start(cluster, choice), output);
         output.result(
                 new Rescue(backup.piece(), image, join, job), JobCommandSupport.formatDetails(job));
-        int code = JobCommandSupport.exitCode(job);
-        reminder.ifPresent(output::note);
-        return code == ExitCode.DONE && reminder.isPresent() ? ExitCode.INCOMPLETE : code;
-    }
-
-    /** Says for which folders a system backup does not have the current files; empty if there is none. */
-    static Optional<String> gapsOf(BackupFacts backup) {
-        return Stream.concat(
-                        folders(backup.unconfirmed())
-                                .map(list -> "is unconfirmed for " + list)
-                                .stream(),
-                        folders(backup.lacks()).map(list -> "lacks " + list).stream())
-                .reduce((first, second) -> first + ", and " + second);
-    }
-
-    private static Optional<String> folders(List<String> sources) {
-        return sources.stream()
-                .filter(source -> !Source.isNamed(source))
-                .reduce((list, next) -> list + ", " + next);
+        return JobCommandSupport.exitCode(job);
     }
 
     private void requireUsableOptions() {

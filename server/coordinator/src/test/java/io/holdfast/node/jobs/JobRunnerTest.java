@@ -64,6 +64,7 @@ import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Chunking;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -413,7 +414,50 @@ class JobRunnerTest {
         assertThat(restore.state()).isEqualTo(state);
     }
 
+    /** The restore itself warns, since {@code rescue} is only one of the commands that start it. */
+    @ParameterizedTest
+    @CsvSource({
+        "lacks, /srv, 0, COMPLETE_WITH_WARNINGS, 'The backup lacks /srv\\. After the reboot.*'",
+        "lacks, /srv, 3, COMPLETE_WITH_WARNINGS, 'The backup lacks /srv\\. After the reboot.*'",
+        "standIn, true, 0, COMPLETE_WITH_WARNINGS, 'The backup is unconfirmed for /, /srv\\..*'",
+        "lacks, postgres://shop, 0, COMPLETE, ''"
+    })
+    void aSystemsRestoreWarnsOfFoldersWithoutTheirCurrentFiles(
+            String field, String value, long listed, JobState state, String message)
+            throws Exception {
+        Map<String, String> fields =
+                Map.of(
+                        CatalogRecord.SOURCES,
+                        "/\n/srv\npostgres://shop\nrescue://system",
+                        field,
+                        value);
+        JobRecord restore =
+                ended(
+                        follow(
+                                cluster ->
+                                        openRestore(
+                                                cluster,
+                                                fields,
+                                                ClientResource.RESCUE_SOURCE,
+                                                "rescue:/system"),
+                                crit(),
+                                _ ->
+                                        Outcome.newBuilder()
+                                                .setState(Outcome.State.COMPLETED)
+                                                .setLeftOut(listed)));
+        assertThat(restore.message()).matches(message);
+        assertThat(restore.state()).isEqualTo(state);
+    }
+
     private void openRestore(TestCluster cluster, Map<String, String> fieldsOfBackup) {
+        openRestore(cluster, fieldsOfBackup, "/target", null);
+    }
+
+    private void openRestore(
+            TestCluster cluster,
+            Map<String, String> fieldsOfBackup,
+            String target,
+            @Nullable String from) {
         JobRecord backup = cluster.complete(cluster.backup(TestCluster.CRIT, 2), 7, fieldsOfBackup);
         CatalogRecord row = backup.row().orElseThrow();
         assertThatCode(() ->
@@ -426,8 +470,8 @@ class JobRunnerTest {
                         JobPlanner.restore(
                                 row,
                                 cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
-                                "/target",
-                                null,
+                                target,
+                                from,
                                 List.of(),
                                 Overwrite.REFUSE,
                                 false,

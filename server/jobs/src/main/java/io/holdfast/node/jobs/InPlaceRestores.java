@@ -185,8 +185,7 @@ public final class InPlaceRestores {
     }
 
     private static boolean isRestoredInPlace(String source, String root, Identifier output) {
-        if (!Source.isNamed(source)
-                && Source.place(output).startsWith(ClientResource.RESCUE_SOURCE)) {
+        if (!Source.isNamed(source) && JobPlanner.isSystemRestore(output)) {
             return true;
         }
         String from = join(root, output.param("from").orElse(""));

@@ -11,6 +11,7 @@ import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CatalogOmissions;
 import io.holdfast.node.api.FileChanges;
+import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
@@ -235,6 +236,9 @@ final class JobFinalizer {
         if (reported.getLeftOut() == 0) {
             outcome = withCatalogOmissions(job, outcome);
         }
+        if (JobPlanner.isSystemRestore(JobPlanner.output(job))) {
+            outcome = withFolderGaps(job, outcome);
+        }
         Optional<LateBackup> overwritten =
                 InPlaceRestores.overwrittenBackup(stateStore.state(), job);
         if (overwritten.isPresent()) {
@@ -251,16 +255,8 @@ final class JobFinalizer {
 
     /** Adds the omissions that the catalog lists. Needed because older agents and manifests report none. */
     private Outcome withCatalogOmissions(JobRecord restore, Outcome outcome) {
-        UUID piece = JobPlanner.pieceOf(restore.job()).orElseThrow();
-        Optional<CatalogRecord> known =
-                JobPlanner.findBackupJob(stateStore.state(), piece).flatMap(JobRecord::row);
-        CatalogRecord row;
-        try {
-            row =
-                    known.isPresent()
-                            ? known.get()
-                            : rpcClients.catalogRow(stateStore.queries(), piece).record();
-        } catch (RemoteException | ApiException e) {
+        CatalogRecord row = restoredBackup(restore).orElse(null);
+        if (row == null) {
             return withNote(
                     outcome,
                     "The catalog did not say whether the backup is complete; see: holdfast backups");
@@ -271,6 +267,44 @@ final class JobFinalizer {
                 .map(warning -> withWarning(outcome, 1, warning))
                 .or(() -> omissions.note().map(note -> withNote(outcome, note)))
                 .orElse(outcome);
+    }
+
+    /** Warns if a system's restore has written a folder that is outdated or incomplete, or if that is unknown. */
+    private Outcome withFolderGaps(JobRecord restore, Outcome outcome) {
+        CatalogRecord row = restoredBackup(restore).orElse(null);
+        if (row == null) {
+            return withWarning(
+                    outcome,
+                    1,
+                    "It is unknown whether the backup has the current files of all folders; see: holdfast backups");
+        }
+        String client =
+                stateStore
+                        .queries()
+                        .client(row.client())
+                        .map(StateQueries.Client::name)
+                        .orElse(row.clientName());
+        return BackupFactsReader.of(stateStore.state(), row)
+                .folderGaps()
+                .map(gaps ->
+                        "The backup %s. After the reboot, restore that from another backup: holdfast restore %s:PATH --target PATH --overwrite changed"
+                                .formatted(AgentReportTruncator.truncateLine(gaps), client))
+                .map(warning -> withWarning(outcome, 1, warning))
+                .orElse(outcome);
+    }
+
+    /** Empty if the cluster state has forgotten the backup's job, and no catalog answers. */
+    private Optional<CatalogRecord> restoredBackup(JobRecord restore) {
+        UUID piece = JobPlanner.pieceOf(restore.job()).orElseThrow();
+        Optional<CatalogRecord> known =
+                JobPlanner.findBackupJob(stateStore.state(), piece).flatMap(JobRecord::row);
+        try {
+            return known.isPresent()
+                    ? known
+                    : Optional.of(rpcClients.catalogRow(stateStore.queries(), piece).record());
+        } catch (RemoteException | ApiException e) {
+            return Optional.empty();
+        }
     }
 
     private static Outcome withWarning(Outcome outcome, int warnings, String message) {

@@ -320,6 +320,11 @@ public final class JobPlanner {
         return restore.pairs().getFirst().output().params().contains(DRY_RUN);
     }
 
+    /** Whether a restore with this output writes all folders of its backup, although it selects only the rescue image. */
+    static boolean isSystemRestore(Identifier output) {
+        return Source.place(output).startsWith(ClientResource.RESCUE_SOURCE);
+    }
+
     /** Whether a restore only prepares or tests a recovery, so that it counts in no history of restores. */
     public static boolean isPreparation(Job restore) {
         return isDryRun(restore)

@@ -1,21 +1,20 @@
-package io.holdfast.node.cli.browse;
+package io.holdfast.node.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.node.api.BackupFacts;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-class RescueCommandTest {
+class BackupFactsTest {
     private static Optional<String> gaps(String unconfirmed, String lacks) {
-        return RescueCommand.gapsOf(
-                new BackupFacts(
+        return new BackupFacts(
                         "/",
                         "mixed/full",
                         1,
                         "NORMAL",
-                        Map.of(BackupFacts.UNCONFIRMED, unconfirmed, "lacks", lacks)));
+                        Map.of(BackupFacts.UNCONFIRMED, unconfirmed, "lacks", lacks))
+                .folderGaps();
     }
 
     @Test
@@ -25,7 +24,7 @@ class RescueCommandTest {
     }
 
     @Test
-    void databasesAndGuestsAreNoPartOfARescue() {
+    void databasesAndGuestsAreNoFolders() {
         assertThat(gaps("postgres://shop", "libvirt://db01")).isEmpty();
     }
 }
