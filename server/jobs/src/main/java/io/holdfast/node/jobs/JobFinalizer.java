@@ -1,5 +1,9 @@
 package io.holdfast.node.jobs;
 
+import static io.holdfast.node.jobs.AgentOutcomes.isComplete;
+import static io.holdfast.node.jobs.AgentOutcomes.withNote;
+import static io.holdfast.node.jobs.AgentOutcomes.withWarning;
+
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.AcknowledgeRequest;
 import io.holdfast.agent.proto.v1.LogLine;
@@ -9,9 +13,7 @@ import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.CatalogOmissions;
 import io.holdfast.node.api.FileChanges;
-import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
@@ -90,7 +92,7 @@ final class JobFinalizer {
         Outcome noted = withVanishedGuests(job, reported);
         Outcome outcome =
                 shrunk.isEmpty()
-                        ? withRestoreWarnings(job, noted)
+                        ? new RestoreWarnings(stateStore, rpcClients).addTo(job, noted)
                         : withSourceWarnings(job, noted, shrunk);
         progressTracker.recordOutcome(
                 job.id(),
@@ -206,11 +208,6 @@ final class JobFinalizer {
                 : EndReason.ofWord(outcome.getReason());
     }
 
-    private static boolean isComplete(Outcome outcome) {
-        return outcome.getState() == Outcome.State.COMPLETED
-                || outcome.getState() == Outcome.State.COMPLETED_WITH_WARNINGS;
-    }
-
     private Outcome withVanishedGuests(JobRecord job, Outcome outcome) {
         return stateStore
                 .queries()
@@ -222,105 +219,6 @@ final class JobFinalizer {
                                 .map(text -> text + "; see: " + guests.listCommand()))
                 .map(message -> withWarning(outcome, 1, message))
                 .orElse(outcome);
-    }
-
-    /** Adds notes and warnings to a completed restore, for example that its backup lacks some of the client's sources. */
-    private Outcome withRestoreWarnings(JobRecord job, Outcome reported) {
-        if (!isComplete(reported) || job.isBackup()) {
-            return reported;
-        }
-        Outcome outcome =
-                NamedSourcePlanner.unrestoredDumpsNote(stateStore.state(), job)
-                        .map(note -> withNote(reported, note))
-                        .orElse(reported);
-        if (reported.getLeftOut() == 0) {
-            outcome = withCatalogOmissions(job, outcome);
-        }
-        if (JobPlanner.isSystemRestore(JobPlanner.output(job))) {
-            outcome = withFolderGaps(job, outcome);
-        }
-        Optional<LateBackup> overwritten =
-                InPlaceRestores.overwrittenBackup(stateStore.state(), job);
-        if (overwritten.isPresent()) {
-            outcome = withWarning(outcome, 1, overwritten.get().warning());
-        }
-        List<String> without = JobPlanner.missingSources(job);
-        return without.isEmpty()
-                ? outcome
-                : withWarning(
-                        outcome,
-                        without.size(),
-                        MissingSourceDetector.restoreWarning(stateStore.state(), job, without));
-    }
-
-    /** Adds the omissions that the catalog lists. Needed because older agents and manifests report none. */
-    private Outcome withCatalogOmissions(JobRecord restore, Outcome outcome) {
-        CatalogRecord row = restoredBackup(restore).orElse(null);
-        if (row == null) {
-            return withNote(
-                    outcome,
-                    "The catalog did not say whether the backup is complete; see: holdfast backups");
-        }
-        CatalogOmissions omissions = new CatalogOmissions(row.type(), row.optional());
-        return omissions
-                .warning()
-                .map(warning -> withWarning(outcome, 1, warning))
-                .or(() -> omissions.note().map(note -> withNote(outcome, note)))
-                .orElse(outcome);
-    }
-
-    /** Warns if a system's restore has written a folder that is outdated or incomplete, or if that is unknown. */
-    private Outcome withFolderGaps(JobRecord restore, Outcome outcome) {
-        CatalogRecord row = restoredBackup(restore).orElse(null);
-        if (row == null) {
-            return withWarning(
-                    outcome,
-                    1,
-                    "It is unknown whether the backup has the current files of all folders; see: holdfast backups");
-        }
-        String client =
-                stateStore
-                        .queries()
-                        .client(row.client())
-                        .map(StateQueries.Client::name)
-                        .orElse(row.clientName());
-        return BackupFactsReader.of(stateStore.state(), row)
-                .folderGaps()
-                .map(gaps ->
-                        "The backup %s. After the reboot, restore that from another backup: holdfast restore %s:PATH --target PATH --overwrite changed"
-                                .formatted(AgentReportTruncator.truncateLine(gaps), client))
-                .map(warning -> withWarning(outcome, 1, warning))
-                .orElse(outcome);
-    }
-
-    /** Empty if the cluster state has forgotten the backup's job, and no catalog answers. */
-    private Optional<CatalogRecord> restoredBackup(JobRecord restore) {
-        UUID piece = JobPlanner.pieceOf(restore.job()).orElseThrow();
-        Optional<CatalogRecord> known =
-                JobPlanner.findBackupJob(stateStore.state(), piece).flatMap(JobRecord::row);
-        try {
-            return known.isPresent()
-                    ? known
-                    : Optional.of(rpcClients.catalogRow(stateStore.queries(), piece).record());
-        } catch (RemoteException | ApiException e) {
-            return Optional.empty();
-        }
-    }
-
-    private static Outcome withWarning(Outcome outcome, int warnings, String message) {
-        return withNote(outcome, message).toBuilder()
-                .setState(Outcome.State.COMPLETED_WITH_WARNINGS)
-                .setWarnings(outcome.getWarnings() + warnings)
-                .build();
-    }
-
-    private static Outcome withNote(Outcome outcome, String message) {
-        return outcome.toBuilder()
-                .setMessage(
-                        outcome.getMessage().isEmpty()
-                                ? message
-                                : message + ". " + outcome.getMessage())
-                .build();
     }
 
     private Outcome withSourceWarnings(

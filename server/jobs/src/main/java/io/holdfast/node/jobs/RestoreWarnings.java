@@ -1,0 +1,105 @@
+package io.holdfast.node.jobs;
+
+import static io.holdfast.node.jobs.AgentOutcomes.isComplete;
+import static io.holdfast.node.jobs.AgentOutcomes.withNote;
+import static io.holdfast.node.jobs.AgentOutcomes.withWarning;
+
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CatalogOmissions;
+import io.holdfast.node.state.BackupFactsReader;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.transport.wire.RemoteException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Adds to a restore's outcome what its agent cannot know, such as the sources that its backup lacks. Blocks; thread-safe. */
+record RestoreWarnings(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
+    /** Changes only the outcome of a completed restore. */
+    Outcome addTo(JobRecord job, Outcome reported) {
+        if (!isComplete(reported) || job.isBackup()) {
+            return reported;
+        }
+        Outcome outcome =
+                NamedSourcePlanner.unrestoredDumpsNote(stateStore.state(), job)
+                        .map(note -> withNote(reported, note))
+                        .orElse(reported);
+        if (reported.getLeftOut() == 0) {
+            outcome = withCatalogOmissions(job, outcome);
+        }
+        if (JobPlanner.isSystemRestore(JobPlanner.output(job))) {
+            outcome = withFolderGaps(job, outcome);
+        }
+        Optional<LateBackup> overwritten =
+                InPlaceRestores.overwrittenBackup(stateStore.state(), job);
+        if (overwritten.isPresent()) {
+            outcome = withWarning(outcome, 1, overwritten.get().warning());
+        }
+        List<String> without = JobPlanner.missingSources(job);
+        return without.isEmpty()
+                ? outcome
+                : withWarning(
+                        outcome,
+                        without.size(),
+                        MissingSourceDetector.restoreWarning(stateStore.state(), job, without));
+    }
+
+    /** Adds the omissions that the catalog lists. Needed because older agents and manifests report none. */
+    private Outcome withCatalogOmissions(JobRecord restore, Outcome outcome) {
+        CatalogRecord row = restoredBackup(restore).orElse(null);
+        if (row == null) {
+            return withNote(
+                    outcome,
+                    "The catalog did not say whether the backup is complete; see: holdfast backups");
+        }
+        CatalogOmissions omissions = new CatalogOmissions(row.type(), row.optional());
+        return omissions
+                .warning()
+                .map(warning -> withWarning(outcome, 1, warning))
+                .or(() -> omissions.note().map(note -> withNote(outcome, note)))
+                .orElse(outcome);
+    }
+
+    /** Warns if a system's restore has written a folder that is outdated or incomplete, or if that is unknown. */
+    private Outcome withFolderGaps(JobRecord restore, Outcome outcome) {
+        CatalogRecord row = restoredBackup(restore).orElse(null);
+        if (row == null) {
+            return withWarning(
+                    outcome,
+                    1,
+                    "It is unknown whether the backup has the current files of all folders; see: holdfast backups");
+        }
+        String client =
+                stateStore
+                        .queries()
+                        .client(row.client())
+                        .map(StateQueries.Client::name)
+                        .orElse(row.clientName());
+        return BackupFactsReader.of(stateStore.state(), row)
+                .folderGaps()
+                .map(gaps ->
+                        "The backup %s. After the reboot, restore that from another backup: holdfast restore %s:PATH --target PATH --overwrite changed"
+                                .formatted(AgentReportTruncator.truncateLine(gaps), client))
+                .map(warning -> withWarning(outcome, 1, warning))
+                .orElse(outcome);
+    }
+
+    /** Empty if the cluster state has forgotten the backup's job, and no catalog answers. */
+    private Optional<CatalogRecord> restoredBackup(JobRecord restore) {
+        UUID piece = JobPlanner.pieceOf(restore.job()).orElseThrow();
+        Optional<CatalogRecord> known =
+                JobPlanner.findBackupJob(stateStore.state(), piece).flatMap(JobRecord::row);
+        try {
+            return known.isPresent()
+                    ? known
+                    : Optional.of(rpcClients.catalogRow(stateStore.queries(), piece).record());
+        } catch (RemoteException | ApiException e) {
+            return Optional.empty();
+        }
+    }
+}
