@@ -5,6 +5,7 @@ import static io.holdfast.node.jobs.AgentOutcomes.withNote;
 import static io.holdfast.node.jobs.AgentOutcomes.withWarning;
 
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.common.TerminalEscaper;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CatalogOmissions;
 import io.holdfast.node.state.BackupFactsReader;
@@ -83,8 +84,10 @@ record RestoreWarnings(RaftClusterStateStore stateStore, NodeRpcClients rpcClien
         return BackupFactsReader.of(stateStore.state(), row)
                 .folderGaps()
                 .map(gaps ->
-                        "The backup %s. After the reboot, restore that from another backup: holdfast restore %s:PATH --target PATH --overwrite changed"
-                                .formatted(AgentReportTruncator.truncateLine(gaps), client))
+                        "The backup %s. After the reboot, restore that from another backup: holdfast restore %s --target PATH --overwrite changed"
+                                .formatted(
+                                        AgentReportTruncator.truncateLine(gaps),
+                                        TerminalEscaper.shellQuote(client + ":PATH")))
                 .map(warning -> withWarning(outcome, 1, warning))
                 .orElse(outcome);
     }
