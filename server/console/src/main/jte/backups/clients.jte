@@ -62,7 +62,7 @@
         !{var loss = model.siteLossImpact(client);}
         <tr data-href="${PageLinks.clientPage(client.name())}">
           @if(selects)<td class="pick"><label><input type="checkbox" form="selection" name="client" value="${client.name()}"><span class="sr">Select ${client.name()}</span></label></td>@endif
-          <td><a href="${PageLinks.clientPage(client.name())}">${client.name()}</a>@if(client.retired()) <span class="tag">retired</span>@elseif(client.critical()) <span class="tag">critical</span>@endif
+          <td><a class="anywhere" href="${PageLinks.clientPage(client.name())}">${client.name()}</a>@if(client.retired()) <span class="tag">retired</span>@elseif(client.critical()) <span class="tag">critical</span>@endif
             <small class="soft">${JobLabels.abbreviate(model.resource(client).sourcesText())}</small></td>
           <td>@template.backups.strip(days = DailyStatusChart.recentDays(client.strip()))</td>
           <td>@template.kit.time(visit, client.newest())
