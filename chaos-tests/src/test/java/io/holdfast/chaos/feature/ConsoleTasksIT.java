@@ -166,8 +166,10 @@ class ConsoleTasksIT extends ConsoleFixture {
         actOnAll("db1", "Back up");
         browser.press("Back up 1 client");
         assertThat(holdfast(own("jobs --client db1"))).hasSize(jobs + 1);
+        // The RPO starts a new client's backup after a minute, and that delays its removal.
         for (String client : List.of("aaa", "app1", "app2")) {
-            holdfast(own("client remove " + client + " --yes"));
+            ClusterWaits.atMost(PATIENCE)
+                    .untilAsserted(() -> holdfast(own("client remove " + client + " --yes")));
         }
     }
 
