@@ -98,6 +98,8 @@ class CompromisedAgentTest extends StorageContract {
             nanos.incrementAndGet();
             his.add(evil.openSession(new UUID(8, 1), OUTPUT, Purpose.BACKUP, ticket));
             putAll(evil, his.getLast(), frames);
+            // A put uses its session until just after the reply, which changes the eviction order.
+            Waits.await().until(() -> service.budgets().of("evil").used(Kind.WRITE_STREAMS) == 0);
         }
 
         assertThat(service.openSessionCount()).isEqualTo(1 + 3);
@@ -111,8 +113,7 @@ class CompromisedAgentTest extends StorageContract {
         for (StorageSession session : his.subList(3, 6)) {
             evil.closeSession(session);
         }
-        // A put may charge its session just after that has ended, and then releases it itself.
-        Waits.await().until(() -> service.budgets().of("evil").used(Kind.MEMORY) == 0);
+        assertThat(service.budgets().of("evil").used(Kind.MEMORY)).isZero();
     }
 
     /** A piece of agent evil, in a store of which each read takes ten seconds. */
