@@ -291,7 +291,8 @@ class ConsoleStatesIT extends ConsoleFixture {
     }
 
     private void missTheAgent() throws Exception {
-        awaitStatus("agent-silent");
+        // Not by the kind: the client that never had an agent has been 'agent-silent' all along.
+        awaitStatus("its next backup will fail");
         browser.open("/");
         browser.await(browser.page.locator("#needs").getByText("its next backup will fail"));
         browser.look("agent-silent");
