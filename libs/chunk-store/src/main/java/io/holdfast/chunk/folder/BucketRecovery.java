@@ -11,15 +11,18 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -42,6 +45,9 @@ public final class BucketRecovery {
     private static final String UNFINISHED_MARKER = BucketSettingsFile.FILE_NAME + ".fetching";
 
     private static final int FETCH_THREADS = 8;
+
+    /** A running store deletes the objects that it has replaced, so a listing can become outdated. */
+    private static final int MAX_ATTEMPTS = 5;
 
     /**
      * @param bytes total size of the pack objects
@@ -75,7 +81,7 @@ public final class BucketRecovery {
     private final Instant asOf;
     private final FolderPackBackend local;
     private final PackLocationMapStore locationMaps;
-    private long ignoredNewerCount;
+    private final Set<Item> ignoredNewer = new HashSet<>();
 
     private BucketRecovery(Bucket bucket, Path folder, Instant asOf) {
         this.bucket = bucket;
@@ -98,7 +104,18 @@ public final class BucketRecovery {
             throws IOException, InterruptedException {
         requireEmpty(folder);
         try (Bucket bucket = opener.open(settings)) {
-            return new BucketRecovery(bucket, folder, asOf).run(settings);
+            for (int attempt = 1; ; attempt++) {
+                try {
+                    return new BucketRecovery(bucket, folder, asOf).run(settings);
+                } catch (NoSuchFileException e) {
+                    if (attempt == MAX_ATTEMPTS) {
+                        throw new IOException(
+                                "Objects of %s were deleted during each of %s attempts to fetch it. Try again after its garbage collection, or stop the node that writes there."
+                                        .formatted(settings.location(), MAX_ATTEMPTS),
+                                e);
+                    }
+                }
+            }
         }
     }
 
@@ -127,6 +144,18 @@ public final class BucketRecovery {
         Optional<byte[]> owner = BucketPrefixClaim.readOwnerObject(bucket);
         List<Found> records = list(Kind.RECORD);
         List<Found> keyFiles = list(Kind.KEYS);
+        if (records.isEmpty() && list(Kind.PACK).isEmpty()) {
+            throw new StoreException.ReadOnly(
+                    "There is no store at "
+                            + settings.location()
+                            + (asOf.equals(Instant.MAX) ? "" : " as of " + asOf)
+                            + ". Check the prefix: a store has the objects OWNER and packs/... below it."
+                            + (!ignoredNewer.isEmpty() ? " " + ignoredObjectsMessage() : ""));
+        }
+        prepareFolder();
+        Optional<Instant> record = fetchNewest(records);
+        var _ = fetchNewest(keyFiles);
+        // Listed last, since that can take longer than a running store keeps a copy of its state.
         Map<Integer, List<Found>> packs = new TreeMap<>();
         long round =
                 Stream.concat(records.stream(), keyFiles.stream())
@@ -137,17 +166,6 @@ public final class BucketRecovery {
             packs.computeIfAbsent(found.name().pack(), _ -> new ArrayList<>()).add(found);
             round = Math.max(round, found.name().round());
         }
-        if (packs.isEmpty() && records.isEmpty()) {
-            throw new StoreException.ReadOnly(
-                    "There is no store at "
-                            + settings.location()
-                            + (asOf.equals(Instant.MAX) ? "" : " as of " + asOf)
-                            + ". Check the prefix: a store has the objects OWNER and packs/... below it."
-                            + (ignoredNewerCount > 0 ? " " + ignoredObjectsMessage() : ""));
-        }
-        prepareFolder();
-        Optional<Instant> record = fetchNewest(records);
-        var _ = fetchNewest(keyFiles);
         List<Fetched> fetched = fetchPacks(packs);
         List<Fetched> whole = fetched.stream().filter(one -> one.bytes() > 0).toList();
         BucketPrefixClaim.successor(owner, round + 1, whole.isEmpty() ? 0 : whole.getLast().pack())
@@ -158,7 +176,7 @@ public final class BucketRecovery {
         List<String> problems = new ArrayList<>();
         fetched.forEach(one -> problems.addAll(one.problems()));
         problems.addAll(describeGaps(whole));
-        if (ignoredNewerCount > 0 && !problems.isEmpty()) {
+        if (!ignoredNewer.isEmpty() && !problems.isEmpty()) {
             problems.add(ignoredObjectsMessage());
         }
         if (!records.isEmpty()
@@ -224,14 +242,16 @@ public final class BucketRecovery {
 
     private boolean isOldEnough(Item item) {
         boolean later = item.written().isAfter(asOf);
-        ignoredNewerCount += later ? 1 : 0;
+        if (later) {
+            ignoredNewer.add(item);
+        }
         return !later;
     }
 
     /** An object that was undeleted by copying, as in Azure, has the time of the copy. */
     private String ignoredObjectsMessage() {
         return "Objects written after %s were ignored: %s. If some are recovered copies, fetch without --as-of."
-                .formatted(asOf, ignoredNewerCount);
+                .formatted(asOf, ignoredNewer.size());
     }
 
     /** For equal timestamps, the version listed later is the older one. */

@@ -44,6 +44,9 @@ public final class MemoryBucket implements Bucket {
     /** Asked after each write: true loses its answer. */
     public volatile Predicate<String> losesAnswer = _ -> false;
 
+    /** Told the prefix after each listing, with no lock held. */
+    public volatile Consumer<String> afterListing = _ -> {};
+
     public MemoryBucket(InstantSource clock, boolean locks) {
         this.clock = clock;
         this.locks = locks;
@@ -148,6 +151,7 @@ public final class MemoryBucket implements Bucket {
                             ? item
                             : new Item(item.key(), LATEST_VERSION, item.bytes(), item.written()));
         }
+        afterListing.accept(prefix);
     }
 
     /** As {@link #list}, and no request. */

@@ -2,6 +2,7 @@ package io.holdfast.chunk.folder;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkSealer;
@@ -41,11 +42,13 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -713,6 +716,85 @@ class BucketSettingsFileTest {
         assertThatThrownBy(() -> open(folder))
                 .isInstanceOf(StoreException.Corrupt.class)
                 .hasMessageContaining("holdfast storage");
+    }
+
+    /** Lets the running store make a change right after the next listing of a folder. */
+    private void afterListing(String listed, Executable change) {
+        AtomicBoolean isDue = new AtomicBoolean(true);
+        bucket.afterListing =
+                prefix -> {
+                    if (prefix.equals(listed) && isDue.getAndSet(false)) {
+                        assertDoesNotThrow(change);
+                    }
+                };
+    }
+
+    private void replaceStateAfterEachListing() {
+        afterListing(
+                "record/",
+                () -> {
+                    upload(FolderChunkStore.STATE_FILE_PREFIX, "newer");
+                    replaceStateAfterEachListing();
+                });
+    }
+
+    private void upload(String file, String content) throws IOException {
+        ahead = ahead.plusSeconds(1);
+        Files.writeString(folder.resolve(file), content);
+        Files.setLastModifiedTime(folder.resolve(file), FileTime.from(clock.instant()));
+        flush();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {FolderChunkStore.STATE_FILE_PREFIX, FolderChunkStore.KEYS_FILE_PREFIX})
+    void aFetchFollowsACopyThatTheRunningStoreReplaces(String file) throws Exception {
+        put(first);
+        upload(file, "older");
+        afterListing(BucketObjectKey.Kind.valueOf(file).folder, () -> upload(file, "newer"));
+        Path other = temp.resolve("other");
+
+        assertThat(BucketRecovery.fetchInto(other, settings, Instant.MAX, opener).problems())
+                .isEmpty();
+        assertThat(other.resolve(file)).hasContent("newer");
+    }
+
+    @Test
+    void aFetchFollowsThePacksThatTheRunningStoreRewrites() throws Exception {
+        ChunkId expired = putBoth();
+        flush();
+        afterListing(
+                "packs/",
+                () -> {
+                    sweep(expired);
+                    flush();
+                });
+
+        try (FolderChunkStore again = fetched(Instant.MAX)) {
+            assertThat(again.holds(expired)).isFalse();
+            assertWhole(again, second);
+        }
+    }
+
+    /** The listing of a large store takes longer than a copy of the cluster state lasts. */
+    @Test
+    void aFetchReadsTheClusterStateBeforeItListsThePacks() throws Exception {
+        upload(FolderChunkStore.STATE_FILE_PREFIX, "older");
+        afterListing("packs/", () -> upload(FolderChunkStore.STATE_FILE_PREFIX, "newer"));
+        Path other = temp.resolve("other");
+
+        BucketRecovery.fetchInto(other, settings, Instant.MAX, opener);
+        assertThat(other.resolve(FolderChunkStore.STATE_FILE_PREFIX)).hasContent("older");
+    }
+
+    @Test
+    void aFetchThatNeverCatchesUpSaysWhatToDo() throws Exception {
+        upload(FolderChunkStore.STATE_FILE_PREFIX, "older");
+        replaceStateAfterEachListing();
+        Path other = temp.resolve("other");
+
+        assertThatThrownBy(() -> BucketRecovery.fetchInto(other, settings, Instant.MAX, opener))
+                .hasMessageContainingAll("s3://backups/d1", "stop the node");
+        assertThatThrownBy(() -> open(other)).hasMessageContaining("Run it again");
     }
 
     @Test
