@@ -402,14 +402,7 @@ class JobRunnerTest {
     void aRestoreSaysWhatTheCatalogKnowsUnlessTheManifestListsTheOmissions(
             String field, long listed, JobState state, String message) throws Exception {
         JobRecord restore =
-                ended(
-                        follow(
-                                cluster -> openRestore(cluster, Map.of(field, "3")),
-                                crit(),
-                                _ ->
-                                        Outcome.newBuilder()
-                                                .setState(Outcome.State.COMPLETED)
-                                                .setLeftOut(listed)));
+                endedRestore(cluster -> openRestore(cluster, Map.of(field, "3")), listed);
         assertThat(restore.message()).matches(message);
         assertThat(restore.state()).isEqualTo(state);
     }
@@ -419,6 +412,7 @@ class JobRunnerTest {
     @CsvSource({
         "lacks, /srv, 0, COMPLETE_WITH_WARNINGS, 'The backup lacks /srv\\. After the reboot.*'",
         "lacks, /srv, 3, COMPLETE_WITH_WARNINGS, 'The backup lacks /srv\\. After the reboot.*'",
+        "lacks, /, 0, COMPLETE_WITH_WARNINGS, 'The backup lacks /\\. After the reboot.* changed'",
         "standIn, true, 0, COMPLETE_WITH_WARNINGS, 'The backup is unconfirmed for /, /srv\\..*'",
         "lacks, postgres://shop, 0, COMPLETE, ''"
     })
@@ -432,21 +426,28 @@ class JobRunnerTest {
                         field,
                         value);
         JobRecord restore =
-                ended(
-                        follow(
-                                cluster ->
-                                        openRestore(
-                                                cluster,
-                                                fields,
-                                                ClientResource.RESCUE_SOURCE,
-                                                "rescue:/system"),
-                                crit(),
-                                _ ->
-                                        Outcome.newBuilder()
-                                                .setState(Outcome.State.COMPLETED)
-                                                .setLeftOut(listed)));
+                endedRestore(
+                        cluster ->
+                                openRestore(
+                                        cluster,
+                                        fields,
+                                        ClientResource.RESCUE_SOURCE,
+                                        "rescue:/system"),
+                        listed);
         assertThat(restore.message()).matches(message);
         assertThat(restore.state()).isEqualTo(state);
+    }
+
+    /** Runs a restore that its agent completes, with {@code leftOut} omissions in the manifest. */
+    private JobRecord endedRestore(Consumer<TestCluster> restore, long leftOut) throws Exception {
+        return ended(
+                follow(
+                        restore,
+                        crit(),
+                        _ ->
+                                Outcome.newBuilder()
+                                        .setState(Outcome.State.COMPLETED)
+                                        .setLeftOut(leftOut)));
     }
 
     private void openRestore(TestCluster cluster, Map<String, String> fieldsOfBackup) {

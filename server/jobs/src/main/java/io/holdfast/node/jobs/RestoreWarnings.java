@@ -4,6 +4,7 @@ import static io.holdfast.node.jobs.AgentOutcomes.isComplete;
 import static io.holdfast.node.jobs.AgentOutcomes.withNote;
 import static io.holdfast.node.jobs.AgentOutcomes.withWarning;
 
+import com.google.common.base.Suppliers;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.common.TerminalEscaper;
 import io.holdfast.node.api.ApiException;
@@ -14,10 +15,12 @@ import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Source;
 import io.holdfast.transport.wire.RemoteException;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Supplier;
 
 /** Adds to a restore's outcome what its agent cannot know, such as the sources that its backup lacks. Blocks; thread-safe. */
 record RestoreWarnings(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
@@ -30,18 +33,21 @@ record RestoreWarnings(RaftClusterStateStore stateStore, NodeRpcClients rpcClien
                 NamedSourcePlanner.unrestoredDumpsNote(stateStore.state(), job)
                         .map(note -> withNote(reported, note))
                         .orElse(reported);
+        Supplier<Optional<CatalogRecord>> backup = Suppliers.memoize(() -> restoredBackup(job));
         if (reported.getLeftOut() == 0) {
-            outcome = withCatalogOmissions(job, outcome);
+            outcome = withCatalogOmissions(backup.get(), outcome);
         }
+        List<String> without = JobPlanner.missingSources(job);
         if (JobPlanner.isSystemRestore(JobPlanner.output(job))) {
-            outcome = withFolderGaps(job, outcome);
+            outcome = withFolderGaps(backup.get(), outcome);
+            // That warning has named the missing folders.
+            without = without.stream().filter(Source::isNamed).toList();
         }
         Optional<LateBackup> overwritten =
                 InPlaceRestores.overwrittenBackup(stateStore.state(), job);
         if (overwritten.isPresent()) {
             outcome = withWarning(outcome, 1, overwritten.get().warning());
         }
-        List<String> without = JobPlanner.missingSources(job);
         return without.isEmpty()
                 ? outcome
                 : withWarning(
@@ -51,8 +57,8 @@ record RestoreWarnings(RaftClusterStateStore stateStore, NodeRpcClients rpcClien
     }
 
     /** Adds the omissions that the catalog lists. Needed because older agents and manifests report none. */
-    private Outcome withCatalogOmissions(JobRecord restore, Outcome outcome) {
-        CatalogRecord row = restoredBackup(restore).orElse(null);
+    private static Outcome withCatalogOmissions(Optional<CatalogRecord> backup, Outcome outcome) {
+        CatalogRecord row = backup.orElse(null);
         if (row == null) {
             return withNote(
                     outcome,
@@ -67,8 +73,8 @@ record RestoreWarnings(RaftClusterStateStore stateStore, NodeRpcClients rpcClien
     }
 
     /** Warns if a system's restore has written a folder that is outdated or incomplete, or if that is unknown. */
-    private Outcome withFolderGaps(JobRecord restore, Outcome outcome) {
-        CatalogRecord row = restoredBackup(restore).orElse(null);
+    private Outcome withFolderGaps(Optional<CatalogRecord> backup, Outcome outcome) {
+        CatalogRecord row = backup.orElse(null);
         if (row == null) {
             return withWarning(
                     outcome,
