@@ -1,3 +1,8 @@
+- name: Refuse a login in the repository's URL
+  ansible.builtin.fail:
+    msg: Take the user and password out of holdfast_repository, since logs would show them. If the server needs a login, use holdfast_packages.
+  when: holdfast_repository is search('//[^/]*@')
+
 - name: Configure the repository
   vars:
     holdfast_url: "{{ holdfast_repository | regex_replace('/+$', '') }}"
