@@ -59,10 +59,13 @@ def dry_run(module: Any, command: List[str], content: str) -> Json:
         raise Failed(run(module, command, stdin=content, codes=codes))
     loses = any(plan["forecast"][kind] for kind in LOSSES)
     if loses and not module.params["accept_loss"]:
+        entry = "the host's holdfast_client"
+        place = entry if module.params["clients"] else "the file"
         raise Failed(
             run(module, command, stdin=content)
             + "Lines marked ! show what would be lost. "
-            + "To accept that, repeat with: -e holdfast_accept_loss=true"
+            + f"To keep a setting that was made by hand, add it to {place}. "
+            + "To accept the loss, repeat with: -e holdfast_accept_loss=true"
         )
     return plan
 
