@@ -84,6 +84,17 @@
     holdfast_member: {kind: operator, name: "{{ holdfast_dr_operator }}"}
   when: holdfast_adds_operator
 
+# 'key rotate' revokes the other operators, and a failover needs the one at DR.
+- name: Require that the cluster accepts this server's operator
+  ansible.builtin.command: holdfast node list
+  register: holdfast_asked
+  changed_when: false
+  check_mode: false
+  until: holdfast_asked.rc == 0
+  retries: 15
+  delay: 2
+  when: holdfast_host.has_operator and not holdfast_earlier_changes
+
 - name: Say what is left to do
   ansible.builtin.debug:
     msg:
