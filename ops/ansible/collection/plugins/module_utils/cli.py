@@ -20,6 +20,11 @@ class Failed(Exception):
     """A failure with a message for the user, which has no secret."""
 
 
+def address_key(site: str) -> str:
+    """Returns the client's setting that has the address of a site's agent."""
+    return "drAddress" if site == "dr" else "address"
+
+
 def hide_tokens(text: str) -> str:
     return TOKEN_PATTERN.sub("(token)", text).strip()
 

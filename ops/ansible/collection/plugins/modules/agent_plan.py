@@ -5,13 +5,22 @@ import collections
 import re
 from typing import Any, List, Optional
 
-from ..module_utils.cli import CONTEXT, Failed, Json, ask, new_module
+from ..module_utils.cli import (
+    CONTEXT,
+    Failed,
+    Json,
+    address_key,
+    ask,
+    new_module,
+)
 
 DOCUMENTATION = """
 module: agent_plan
 short_description: Find the hosts whose Holdfast agent must join
 description: Internal to the roles of this collection.
 """
+
+PROBED_SETTINGS = ("address", "drAddress", "roaming")
 
 
 def numbers(version: str) -> List[int]:
@@ -30,28 +39,31 @@ def recorded_key(client: Json, site: str) -> str:
     return str(client["optional"].get("agentKey." + site, "")).split(" ")[-1]
 
 
-def plan_agent(host: Json, client: Optional[Json], options: Json) -> Json:
-    """Returns what to do on a host, or raises Failed."""
+def plan_agent(
+    host: Json, client: Optional[Json], entry: Json, options: Json
+) -> Json:
+    """Returns what to do on a host, or raises Failed.
+
+    The inventory's entry, if there is one, will replace the client's settings.
+    """
     name, site = host["client"], host["site"]
     is_planned = bool({name, "*"} & set(options["planned"]))
-    if client is None:
-        if is_planned:
-            return {"joins": True}
+    settings = entry or (client["info"] if client else {})
+    if not settings and not is_planned:
         raise Failed(
             f"There is no client {name}. Set holdfast_client for its host, "
             "or add it to the file of holdfast.backup.apply."
         )
-    info = client["info"]
-    address = info.get("drAddress" if site == "dr" else "address", "")
-    if not address and not is_planned:
+    if not settings.get(address_key(site)) and not is_planned:
         raise Failed(f"Client {name} has no stand-in. Give it a drAddress.")
+    if client is None:
+        return {"joins": True}
     if client["revoked"]:
         raise Failed(
             f"Client {name} is revoked. If its machines are safe again, "
             f"enrol them yourself: holdfast client enrol {name}"
         )
-    roams = site == "local" and info.get("roaming") == "true"
-    plan = {"address": "" if roams else address}
+    plan = {"settings": {k: client["info"].get(k) for k in PROBED_SETTINGS}}
     key = recorded_key(client, site)
     for instance, own_key in host["public_keys"].items():
         if key and own_key == key:
@@ -89,14 +101,18 @@ def main() -> None:
                 raise
         claims = collections.Counter((h["client"], h["site"]) for h in hosts)
         agents = {}
-        for host in hosts:
+        entries: Json = {}
+        # A stand-in's plan depends on whether its client's entry is accepted.
+        for host in sorted(hosts, key=lambda h: bool(h["site"] == "dr")):
             name, site = host["client"], host["site"]
             agent = {
+                "host": host["host"],
                 "client": name,
+                "site": site,
                 "invitation": f"client/{name}/{site}",
                 "joins": False,
                 "only_site": "",
-                "address": "",
+                "settings": {},
                 "problem": "",
             }
             try:
@@ -107,9 +123,11 @@ def main() -> None:
                         f"A node still runs {oldest}. Upgrade the nodes "
                         "first, or set holdfast_version."
                     )
+                entry = host["entry"] or entries.get(name, {})
                 agent.update(
-                    plan_agent(host, clients.get(name), module.params)
+                    plan_agent(host, clients.get(name), entry, module.params)
                 )
+                entries[name] = entry
             except Failed as problem:
                 agent["problem"] = str(problem)
             agents[host["host"]] = agent

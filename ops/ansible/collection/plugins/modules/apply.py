@@ -84,15 +84,19 @@ def apply(module: Any, content: str) -> Json:
     for warning in plan["forecast"]["weaker"]:
         module.warn(warning)
     lines = [describe(change) for change in changes]
+    updates = {
+        change["resource"]["name"]: {
+            field["key"]: field["after"] for field in change["fields"]
+        }
+        for change in changes
+        if change["resource"]["type"] == "client"
+    }
     return {
         "changed": bool(changes),
         "changes": lines,
         "diff": {"prepared": "\n".join(lines)},
-        "clients": [
-            change["resource"]["name"]
-            for change in changes
-            if change["resource"]["type"] == "client"
-        ],
+        "clients": list(updates),
+        "updates": updates,
     }
 
 

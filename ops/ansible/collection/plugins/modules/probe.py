@@ -5,11 +5,11 @@ import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from ..module_utils.cli import new_module
+from ..module_utils.cli import Json, address_key, new_module
 
 DOCUMENTATION = """
 module: probe
-short_description: Report the addresses that accept no TCP connection
+short_description: Report the hosts whose agent accepts no TCP connection
 description: Internal to the roles of this collection.
 """
 
@@ -19,8 +19,12 @@ PATIENCE_SECONDS = 30
 MAX_THREADS = 64
 
 
-def connect(address: str, deadline: float) -> str:
-    """Returns the error; empty after a connection."""
+def connect(agent: Json, updates: Json, deadline: float) -> str:
+    """Returns the address and the error; empty after a connection."""
+    settings = {**agent["settings"], **updates.get(agent["client"], {})}
+    if agent["site"] == "local" and settings.get("roaming") == "true":
+        return ""
+    address = settings[address_key(agent["site"])]
     host, _, port = address.rpartition(":")
     target = (host.strip("[]"), int(port))
     while True:
@@ -29,21 +33,22 @@ def connect(address: str, deadline: float) -> str:
             return ""
         except OSError as error:
             if time.monotonic() > deadline:
-                return str(error)
+                return f"{address} ({error})"
         time.sleep(1)
 
 
 def main() -> None:
     with new_module(
-        addresses={"type": "list", "elements": "str", "required": True},
+        agents={"type": "list", "elements": "dict", "required": True},
+        updates={"type": "dict", "required": True},
     ) as module:
-        addresses = module.params["addresses"]
-        deadline = time.monotonic() + PATIENCE_SECONDS
+        agents, updates = module.params["agents"], module.params["updates"]
+        end = time.monotonic() + PATIENCE_SECONDS
         with ThreadPoolExecutor(MAX_THREADS) as pool:
-            errors = list(pool.map(lambda a: connect(a, deadline), addresses))
+            errors = list(pool.map(lambda a: connect(a, updates, end), agents))
         module.exit_json(
             changed=False,
-            errors={a: error for a, error in zip(addresses, errors) if error},
+            errors={a["host"]: why for a, why in zip(agents, errors) if why},
         )
 
 

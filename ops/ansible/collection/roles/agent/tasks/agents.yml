@@ -33,23 +33,6 @@
       installs: "{{ holdfast_version | string if holdfast_installs else '' }}"
       reenrol: "{{ holdfast_reenrol | bool }}"
 
-- name: Add and update the inventory's clients
-  holdfast.backup.apply:
-    source: the inventory
-    clients: "{{ holdfast_requests | selectattr('entry') | items2dict('client', 'entry') }}"
-    accept_loss: "{{ holdfast_accept_loss }}"
-    after_changes: "{{ holdfast_earlier_changes }}"
-    passphrase: "{{ holdfast_passphrase }}"
-    context: "{{ holdfast_context }}"
-  register: holdfast_applied
-  run_once: true
-  delegate_to: "{{ holdfast_operator_host }}"
-
-- name: Remember what would have changed
-  ansible.builtin.import_role:
-    name: holdfast.backup.common
-    tasks_from: remember.yml
-
 - name: Find the agents that must join
   holdfast.backup.agent_plan:
     hosts: "{{ holdfast_requests }}"
@@ -69,6 +52,28 @@
   ansible.builtin.fail:
     msg: "{{ holdfast_agent.problem }}"
   when: holdfast_agent.problem | length > 0
+
+# After the checks, so that a refused host does not get the address of a client that works.
+- name: Add and update the inventory's clients
+  holdfast.backup.apply:
+    source: the inventory
+    clients: "{{ holdfast_requests | selectattr('entry') | items2dict('client', 'entry') }}"
+    accept_loss: "{{ holdfast_accept_loss }}"
+    after_changes: "{{ holdfast_earlier_changes }}"
+    passphrase: "{{ holdfast_passphrase }}"
+    context: "{{ holdfast_context }}"
+  register: holdfast_applied
+  run_once: true
+  delegate_to: "{{ holdfast_operator_host }}"
+
+- name: Remember what would have changed
+  ansible.builtin.import_role:
+    name: holdfast.backup.common
+    tasks_from: remember.yml
+
+- name: Forget the request, since a later use of the role may leave this host out
+  ansible.builtin.set_fact:
+    holdfast_request: {}
 
 - name: Configure the repository
   ansible.builtin.import_role:
@@ -115,7 +120,8 @@
 
 - name: Connect to the agents
   holdfast.backup.probe:
-    addresses: "{{ holdfast_agents | map(attribute='address') | select | list }}"
+    agents: "{{ holdfast_agents }}"
+    updates: "{{ holdfast_applied.updates | default({}) }}"
   register: holdfast_probed
   when: holdfast_verify | bool and not ansible_check_mode
   run_once: true
@@ -124,7 +130,6 @@
 - name: Require that the agent can be reached
   ansible.builtin.fail:
     msg: >-
-      {{ holdfast_operator_host }} cannot connect to the agent at {{ holdfast_agent.address }}
-      ({{ holdfast_probed.errors[holdfast_agent.address] }}), so there will be no backup.
+      {{ holdfast_operator_host }} cannot connect to the agent at {{ holdfast_probed.errors[inventory_hostname] }}, so there will be no backup.
       Open that port, or correct the client's address or "listen" in its agent.json.
-  when: holdfast_agent.address in holdfast_probed.errors | default({})
+  when: inventory_hostname in holdfast_probed.errors | default({})
