@@ -112,6 +112,8 @@ class PgWarmCopyIT extends WalServers {
     @ValueSource(strings = {OLDEST_SHIPPING, DEBIAN, NEWEST})
     void theCopyFollowsByWalAloneAndIsHandedOver(String version) throws Exception {
         try (var server = server(version, "1GB")) {
+            // Autovacuum would add 2 MB of WAL at any moment, which breaks the size check.
+            server.sql("postgres", "ALTER SYSTEM SET autovacuum = off; SELECT pg_reload_conf()");
             StandIn standIn = StandIn.of(server, version);
             Backup base = base(server);
             assertThat(
