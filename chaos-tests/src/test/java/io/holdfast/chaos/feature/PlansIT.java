@@ -68,6 +68,7 @@ class PlansIT {
                                 cluster.source.toString()));
         command.addAll(cluster.launch.programs().agent("crit-" + site));
         cluster.processes.start("agent-crit-" + site, command, cluster.folder);
+        cluster.launch.awaitListening("agent-crit-" + site);
     }
 
     private WarmCopyView backUpAndAwait(State state) throws Exception {

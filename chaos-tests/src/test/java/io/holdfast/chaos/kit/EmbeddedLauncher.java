@@ -1,6 +1,7 @@
 package io.holdfast.chaos.kit;
 
 import io.holdfast.agent.config.AgentConfig;
+import io.holdfast.agent.push.PushedAgentLauncher;
 import io.holdfast.agent.service.AgentServer;
 import io.holdfast.drill.process.ClusterProcesses;
 import io.holdfast.drill.process.ProgramLauncher;
@@ -72,7 +73,9 @@ public final class EmbeddedLauncher extends ProgramLauncher {
     @Override
     public String startAgent(String name) throws IOException {
         if (real.contains("agent-" + name)) {
-            return super.startAgent(name);
+            String command = super.startAgent(name);
+            awaitListening("agent-" + name);
+            return command;
         }
         return embed(
                 "agent-" + name,
@@ -81,6 +84,15 @@ public final class EmbeddedLauncher extends ProgramLauncher {
                     SourceAddresses.register(config.identityDir(), config.listen().host());
                     return AgentServer.start(config, clock);
                 });
+    }
+
+    /** For an agent that is a process: on a busy machine its JVM can take longer to start than {@code AGENT_LOST} allows a job to wait. */
+    public void awaitListening(String process) {
+        ClusterWaits.until(
+                Duration.ofMinutes(2),
+                () -> String.join("\n", processes.logTail(process, Integer.MAX_VALUE)),
+                log -> log.contains(PushedAgentLauncher.READY_MARKER),
+                () -> process + " does not listen");
     }
 
     private String embed(String name, EmbeddedProgram.Startup startup) throws IOException {
