@@ -191,7 +191,8 @@ class ConsoleIT extends ConsoleFixture {
         browser.look("takeover");
         // The node checks the word, too.
         browser.type("Type the name", "acne");
-        browser.control("Take over at DR").evaluate("button => button.form.submit()");
+        // In one script: a form that a refresh has replaced since its lookup submits nothing.
+        browser.page.evaluate("document.getElementById('word').form.submit()");
         browser.await(browser.page.locator("#word[aria-invalid]"));
         browser.type("Type the name", "acme");
         browser.press("Take over at DR");
