@@ -1,5 +1,6 @@
 package io.holdfast.node.site;
 
+import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.OwnedThreads;
@@ -172,9 +173,12 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         return state;
     }
 
-    /** The newest epoch that this node has accepted. */
+    /**
+     * The newest epoch that this node knows. A step's state is published before its promise is durable, so the guard alone could
+     * pair a new {@link #role} with the previous epoch.
+     */
     public Epoch epoch() {
-        return epochGuard.max();
+        return Comparators.max(epochGuard.max(), state.epoch());
     }
 
     public String problem() {

@@ -81,6 +81,7 @@ public final class FakeSite
     volatile boolean lagBounded = true;
     volatile Consumer<JobRecord> checkpoint = _ -> {};
     volatile Runnable onForbid = () -> {};
+    volatile Runnable beforePromise = () -> {};
     volatile boolean witnessLost;
     volatile Optional<IOException> noLineage = Optional.empty();
 
@@ -300,6 +301,7 @@ public final class FakeSite
     @Override
     public void persistPromise(Epoch epoch, String candidate)
             throws IOException, StaleEpochException {
+        beforePromise.run();
         guard.promise(epoch);
         did.add("promise " + epoch);
     }

@@ -19,6 +19,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -157,6 +159,19 @@ class SiteControllerWitnessTest {
         FakeSite.eventually(
                 "the lead is kept, at the third attempt",
                 () -> dr.did.stream().filter("prefer dr"::equals).count() == 3);
+    }
+
+    @Test
+    void aNewRoleIsNeverShownWithThePreviousEpoch() throws Exception {
+        FakeSite dr = start(Site.DR, SiteRole.STANDBY);
+        CompletableFuture<String> shown = new CompletableFuture<>();
+        dr.beforePromise = () -> shown.complete(dr.controller.role() + " " + dr.controller.epoch());
+        dr.controller.post(new SiteEvent.RaftLeading(5));
+        majority(dr, 5);
+
+        dr.controller.post(new SiteEvent.EpochApplied(TAKEN, "d1"));
+
+        assertThat(shown.get(1, TimeUnit.MINUTES)).isIn("ACTIVE 2.dr", "AWAIT_CONFIRM 2.dr");
     }
 
     @Test
