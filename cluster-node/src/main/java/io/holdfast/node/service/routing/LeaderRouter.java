@@ -143,6 +143,11 @@ public final class LeaderRouter {
         }
 
         @Override
+        public boolean isElected() {
+            return stateStore.isLeader() && siteDriver.role().equals("ACTIVE");
+        }
+
+        @Override
         public ApiException noLeaderError() {
             return LeaderRouter.this.cannotServe();
         }

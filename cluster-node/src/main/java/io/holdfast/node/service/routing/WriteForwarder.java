@@ -25,8 +25,11 @@ final class WriteForwarder {
         /** Returns the leader, if it is another node and the request may be forwarded. */
         Optional<NodeApi> leader();
 
-        /** Whether it is worth waiting for a leader. */
+        /** Whether it is worth waiting for any leader. Not so for a forwarded request, which must not be forwarded again. */
         boolean expectsLeaderSoon();
+
+        /** Whether this node was elected to lead the active site, though it may not serve yet. */
+        boolean isElected();
 
         /** Returns the error to throw when no leader is available. */
         ApiException noLeaderError();
@@ -64,7 +67,8 @@ final class WriteForwarder {
                     error = () -> e;
                 }
             }
-            if (!leadership.expectsLeaderSoon() || System.nanoTime() >= end) {
+            boolean worthWaiting = leadership.expectsLeaderSoon() || leadership.isElected();
+            if (!worthWaiting || System.nanoTime() >= end) {
                 throw error.get();
             }
             try {

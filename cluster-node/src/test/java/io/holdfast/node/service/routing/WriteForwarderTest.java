@@ -30,6 +30,7 @@ class WriteForwarderTest {
         int servesFrom;
         int leaderFrom;
         boolean soon = true;
+        boolean elected;
         int looks;
 
         @Override
@@ -46,6 +47,11 @@ class WriteForwarderTest {
         @Override
         public boolean expectsLeaderSoon() {
             return soon;
+        }
+
+        @Override
+        public boolean isElected() {
+            return elected;
         }
 
         @Override
@@ -80,6 +86,15 @@ class WriteForwarderTest {
 
     @Test
     void waitsForThisNodeToLead() {
+        site.servesFrom = 3;
+        assertThat(write(Duration.ofMinutes(1))).isEqualTo("here");
+    }
+
+    /** The sender has seen this node elected, and does not send the write again. */
+    @Test
+    void holdsAForwardedWriteUntilThisElectedNodeServes() {
+        site.soon = false;
+        site.elected = true;
         site.servesFrom = 3;
         assertThat(write(Duration.ofMinutes(1))).isEqualTo("here");
     }
