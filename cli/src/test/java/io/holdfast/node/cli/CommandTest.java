@@ -1403,6 +1403,17 @@ class CommandTest {
         assertThat(r.code()).as(r.err()).isEqualTo(ExitCode.DONE);
     }
 
+    @Test
+    void aStandbysRefusalDoesNotHideWhyTheActiveSiteHasFailed() {
+        DR.problem =
+                new ApiException(
+                        ApiException.Kind.REFUSED, "m", "go there", "1.local", "STANDBY", null);
+        LOCAL.problem = ApiException.unavailable("Not written: no leader", "Try again");
+        Result r = asked("backup", "crit");
+        assertThat(r.err()).contains("Not written: no leader").doesNotContain("go there");
+        assertThat(r.code()).isEqualTo(ExitCode.FAILED);
+    }
+
     /** A leader that was lost is followed by another one within seconds; nobody has to type it again. */
     @Test
     void aSiteBetweenTwoRolesIsAskedAgain() {

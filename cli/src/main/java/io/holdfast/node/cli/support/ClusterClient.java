@@ -176,6 +176,10 @@ public final class ClusterClient implements AutoCloseable {
             return health != null && health.writable();
         }
 
+        private boolean isActiveIn(long epoch) {
+            return health != null && health.role().equals("ACTIVE") && epoch() == epoch;
+        }
+
         long epoch() {
             try {
                 return health == null ? -1 : Epoch.parse(health.epoch()).encoded();
@@ -515,6 +519,7 @@ public final class ClusterClient implements AutoCloseable {
 
     private <T> T tryEachNode(List<NodeHealth> nodes, Function<NodeApi, T> call) {
         ApiException best = null;
+        ApiException ofActiveSite = null;
         for (NodeHealth node : nodes) {
             try {
                 return call.apply(node.api());
@@ -529,6 +534,9 @@ public final class ClusterClient implements AutoCloseable {
                 if (isFinal) {
                     throw e;
                 }
+                if (ofActiveSite == null && node.isActiveIn(nodes.getFirst().epoch())) {
+                    ofActiveSite = e;
+                }
                 if (best == null
                         || isTransientRefusal(e)
                         || best.kind() == ApiException.Kind.UNAVAILABLE
@@ -540,6 +548,10 @@ public final class ClusterClient implements AutoCloseable {
         }
         if (best == null) {
             throw new IllegalStateException("a context names at least one node");
+        }
+        if (ofActiveSite != null && isFromPassiveSite(best)) {
+            // That refusal would only point to the site that has just failed, and hide why.
+            throw ofActiveSite;
         }
         List<NodeHealth> timedOut = nodes.stream().filter(NodeHealth::timedOut).toList();
         if (isActiveSiteUnreachable(best, nodes) && !timedOut.isEmpty()) {
@@ -583,6 +595,10 @@ public final class ClusterClient implements AutoCloseable {
                         best.mode(),
                         best)
                 : best;
+    }
+
+    private static boolean isFromPassiveSite(ApiException e) {
+        return STANDBY_ROLE.equals(e.mode()) || SiteRole.WITNESS.name().equals(e.mode());
     }
 
     /** Whether a node was reached, but either side rejected the other's certificate. */
