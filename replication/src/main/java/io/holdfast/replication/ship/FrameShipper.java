@@ -21,6 +21,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -54,6 +56,9 @@ public final class FrameShipper implements AutoCloseable {
     private static final Duration IDLE_HEARTBEAT_INTERVAL = Duration.ofSeconds(30);
     private static final Duration CURSOR_SAVE_INTERVAL = Duration.ofSeconds(1);
     private static final int MAX_RETRY_FACTOR = 60;
+
+    /** The limit of {@link PoolReturnWait} as a multiple of the retry interval: by default, a minute. */
+    private static final int POOL_RETURN_FACTOR = 6;
 
     /** How long to wait for a small batch to grow, unless it already has {@link #MIN_BATCH_BYTES}. */
     private static final Duration BATCH_LINGER = Duration.ofMillis(20);
@@ -119,6 +124,7 @@ public final class FrameShipper implements AutoCloseable {
     private @Nullable Instant lastContact;
 
     // Confined to the shipping thread.
+    private final PoolReturnWait poolReturnWait;
     private @Nullable ShipCursor cursor;
     private LogPosition savedPosition = LogPosition.START;
     private long savedAtNanos = System.nanoTime();
@@ -164,6 +170,8 @@ public final class FrameShipper implements AutoCloseable {
                         options.retryInterval(),
                         nanoClock);
         this.spaceBudgets = new PeerSpaceBudgets(options.retryInterval(), System::nanoTime);
+        this.poolReturnWait =
+                new PoolReturnWait(options.retryInterval().multipliedBy(POOL_RETURN_FACTOR));
 
         this.committer =
                 peer instanceof PoolClient
@@ -415,7 +423,7 @@ public final class FrameShipper implements AutoCloseable {
 
     /** Ships over one session until it fails or gets too old, or the shipper is paused or closed. */
     private void runSession() throws IOException {
-        StorageSession session = client.openReplicationSession(UUID.randomUUID());
+        StorageSession session = openSession();
         onPeerContact(session.storeIncarnation());
         tracker.onReconnect();
         LogPosition end = localStore.durableEnd();
@@ -433,9 +441,27 @@ public final class FrameShipper implements AutoCloseable {
             tracker.recordDurable(putStream.durableSequence());
         } finally {
             saveCursor(true);
-            committer.runAfterCommits(
-                    session, () -> Thread.startVirtualThread(() -> closeSession(session)));
+            committer.runAfterCommits(session, () -> closeSession(session));
         }
+    }
+
+    private StorageSession openSession() throws RemoteException {
+        StorageSession session;
+        try {
+            session = client.openReplicationSession(UUID.randomUUID());
+        } catch (RemoteException e) {
+            poolReturnWait.recordOutage();
+            throw e;
+        }
+        Set<String> absent = new TreeSet<>(client.absentMembers(session));
+        if (poolReturnWait.shouldWait(absent.isEmpty(), nanoClock.getAsLong())) {
+            closeSession(session);
+            throw new RemoteException.Unavailable(
+                    "Waits for %s, since the pool has only just returned"
+                            .formatted(String.join(", ", absent)),
+                    null);
+        }
+        return session;
     }
 
     /**
@@ -443,11 +469,13 @@ public final class FrameShipper implements AutoCloseable {
      * which {@link #close} neither cancels nor awaits, since the peer may be unreachable.
      */
     private void closeSession(StorageSession session) {
-        try {
-            client.closeSession(session);
-        } catch (IOException e) {
-            log.debug("Session {} stays open at {}: {}", session, peerName, e.getMessage());
-        }
+        Thread.startVirtualThread(() -> {
+            try {
+                client.closeSession(session);
+            } catch (IOException e) {
+                log.debug("Session {} stays open at {}: {}", session, peerName, e.getMessage());
+            }
+        });
     }
 
     /** Records an answer from the peer. If its store has a new incarnation, switches to the cursor for that one. */

@@ -87,14 +87,15 @@ class PoolShippingTest implements ClientInterceptor {
         Waits.await().until(() -> opened.get() >= until);
     }
 
-    @Test
-    void aLongProofHoldsUpItsOwnClientAlone() throws Exception {
-        for (int seed = 1; seed <= 3; seed++) {
-            thiefs.add(commit(TestFrames.ofAnother(seed, 2)));
-        }
-        ChunkId victims = commit(TestFrames.piece(9, 4, 100));
+    private FrameShipper shipperTo(TestPool pool, Duration retryInterval, List<ChunkId> expected)
+            throws IOException {
         Duration second = Duration.ofSeconds(1);
-        ShipOptions options =
+        return new FrameShipper(
+                local,
+                "dr",
+                pool.through(this),
+                () -> TestPool.ONE,
+                Files.createDirectories(folder.resolve("cursor")),
                 new ShipOptions(
                         64,
                         1 << 20,
@@ -103,22 +104,73 @@ class PoolShippingTest implements ClientInterceptor {
                         second.multipliedBy(60),
                         SOON,
                         SOON,
-                        second,
-                        second);
+                        retryInterval,
+                        second),
+                ShipPriorities.expecting(() -> expected),
+                InstantSource.system(),
+                System::nanoTime);
+    }
+
+    /** Starts the shipper while the whole pool is down, and then member a alone. */
+    private static void returnWithOneMember(TestPool pool, FrameShipper shipper)
+            throws IOException {
+        pool.at("a").kill();
+        pool.at("b").kill();
+        shipper.start();
+        Waits.await().until(() -> !shipper.status().lastError().isEmpty());
+        pool.at("a").start();
+    }
+
+    @Test
+    void theFirstMemberToReturnIsNotSentWhatALaterOneHas() throws Exception {
+        TestFrames.Piece piece = TestFrames.piece(1, 40, 100);
+        commit(piece);
+        try (TestPool pool = new TestPool(folder, "a", "b")) {
+            pool.wish("a", "b");
+            pool.settle();
+            pool.backUp(piece);
+            long share = pool.at("a").chunks();
+            try (FrameShipper shipper = shipperTo(pool, Duration.ofMinutes(1), List.of())) {
+                returnWithOneMember(pool, shipper);
+                Waits.await()
+                        .until(() ->
+                                shipper.status().lagFrames() == 0
+                                        || shipper.status().lastError().contains("Waits for b"));
+                pool.at("b").start();
+
+                Waits.await().until(() -> shipper.status().lagFrames() == 0);
+                assertThat(shipper.status().bytesMoved()).isZero();
+                assertThat(pool.at("a").chunks()).isEqualTo(share);
+            }
+        }
+    }
+
+    @Test
+    void aMemberThatDoesNotReturnOnlyDelaysShipping() throws Exception {
+        ChunkId piece = commit(TestFrames.piece(1, 40, 100));
+        try (TestPool pool = new TestPool(folder, "a", "b")) {
+            pool.wish("a", "b");
+            pool.settle();
+            try (FrameShipper shipper = shipperTo(pool, SOON, List.of())) {
+                returnWithOneMember(pool, shipper);
+
+                Waits.await().until(() -> pool.at("a").store.holds(piece));
+                assertThat(pool.at("a").chunks()).isEqualTo(40);
+            }
+        }
+    }
+
+    @Test
+    void aLongProofHoldsUpItsOwnClientAlone() throws Exception {
+        for (int seed = 1; seed <= 3; seed++) {
+            thiefs.add(commit(TestFrames.ofAnother(seed, 2)));
+        }
+        ChunkId victims = commit(TestFrames.piece(9, 4, 100));
         try (TestPool pool = new TestPool(folder, "a", "b")) {
             pool.wish("a", "b");
             pool.settle();
             try (FrameShipper shipper =
-                    new FrameShipper(
-                            local,
-                            "dr",
-                            pool.through(this),
-                            () -> TestPool.ONE,
-                            Files.createDirectories(folder.resolve("cursor")),
-                            options,
-                            ShipPriorities.expecting(() -> List.copyOf(thiefs)),
-                            InstantSource.system(),
-                            System::nanoTime)) {
+                    shipperTo(pool, Duration.ofSeconds(1), List.copyOf(thiefs))) {
                 shipper.start();
 
                 Waits.await().until(() -> pool.at("a").store.holds(victims) && begun.get() > 0);

@@ -3,9 +3,12 @@ package io.holdfast.replication.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
+import io.grpc.MethodDescriptor;
 import io.holdfast.agent.proto.v1.GridStanding;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.PieceFields;
@@ -445,10 +448,25 @@ final class TestPool implements AutoCloseable {
                 record.map(),
                 member ->
                         new StorageClient(
-                                ClientInterceptors.intercept(
-                                        channel(PeerIdentity.STORAGE_ROLE, "d1", member), between),
+                                ClientInterceptors.intercept(reconnecting(member), between),
                                 CONTEXTS,
                                 StorageClient.Options.DEFAULT));
+    }
+
+    /** A channel that outlives a restart of the member, which closes the cached ones. */
+    private Channel reconnecting(PoolMap.Member to) {
+        return new Channel() {
+            @Override
+            public <Q, A> ClientCall<Q, A> newCall(
+                    MethodDescriptor<Q, A> method, CallOptions options) {
+                return channel(PeerIdentity.STORAGE_ROLE, "d1", to).newCall(method, options);
+            }
+
+            @Override
+            public String authority() {
+                return to.node();
+            }
+        };
     }
 
     /** The pool as somebody sees it who has this map. */

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -108,6 +109,11 @@ public final class PoolClient implements StorageTarget {
                     failed.getValue().getMessage());
         }
         return session;
+    }
+
+    @Override
+    public Set<String> absentMembers(StorageSession session) {
+        return poolSession(session).excludedNodes();
     }
 
     @Override

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiFunction;
 
@@ -26,6 +27,11 @@ public interface StorageTarget {
     StorageSession openSession(
             UUID job, String identifier, OpenSessionRequest.Purpose purpose, Ticket ticket)
             throws RemoteException;
+
+    /** Returns the members of a pool that an open session goes without. */
+    default Set<String> absentMembers(StorageSession session) {
+        return Set.of();
+    }
 
     /** Declares the client's earlier backups for reuse, and returns which of them are usable. */
     BitSet declareBasePieces(StorageSession session, List<ChunkId> pieces) throws RemoteException;
