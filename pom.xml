@@ -50,7 +50,7 @@
 
   <properties>
     <!-- Equal to Release.CURRENT; ReleaseTest compares them. -->
-    <revision>0.4</revision>
+    <revision>0.5</revision>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <java.release>25</java.release>

@@ -14,10 +14,10 @@ public record Release(int major, int minor, int patch) implements Comparable<Rel
             Pattern.compile("([0-9]{1,6})\\.([0-9]{1,6})(?:\\.([0-9]{1,6}))?");
 
     /** This build's version. Must equal the POMs' {@code revision}; packages, images and charts derive theirs from it. */
-    public static final Release CURRENT = new Release(0, 4, 0);
+    public static final Release CURRENT = new Release(0, 5, 0);
 
     /** The oldest release that can run in the same cluster as this one. Data stored by older releases is still readable. */
-    public static final Release OLDEST_PEER = new Release(0, 2, 0);
+    public static final Release OLDEST_PEER = new Release(0, 4, 0);
 
     public static Optional<Release> parse(String text) {
         Matcher parts = VERSION_PATTERN.matcher(text);
