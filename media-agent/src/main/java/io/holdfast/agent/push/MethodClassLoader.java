@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  */
 final class MethodClassLoader extends URLClassLoader {
     /** Packages for earlier agents link against internal classes that have other names now. */
-    private static final Release OLDEST_COMPATIBLE = new Release(0, 3, 0);
+    private static final Release OLDEST_COMPATIBLE = new Release(0, 4, 0);
 
     private static final Pattern SHARED_CLASS_PATTERN =
             Pattern.compile(

@@ -423,7 +423,7 @@ class PushTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"0.2", "99.0"})
+    @ValueSource(strings = {"0.3", "99.0"})
     void theBuiltInFilesMethodServesInsteadOfOneForAnotherAgent(String agent) throws Exception {
         Path folder = filesFolder(agent);
         jar(folder.resolve("files.jar"), VolumeMethod.class, "");

@@ -217,17 +217,6 @@ public final class RestoreCommand extends ApiCommand {
                         grant,
                         delete);
         JobView job = JobCommandSupport.start(cluster, id, api -> api.startRestore(request));
-        if (delete
-                && job.identifiers().stream()
-                        .noneMatch(pair ->
-                                Identifier.parse(pair.output().logical())
-                                        .has(RestoreFlags.DELETE))) {
-            throw CliException.failed(
-                    "The leader is older than release 0.4, so job "
-                            + job.id()
-                            + " restores the files but removes none.",
-                    "Finish the upgrade, and repeat this: holdfast upgrade --check");
-        }
         return waiting.report(cluster, job, output);
     }
 

@@ -38,9 +38,6 @@ final class WalBackupSelector {
     /** Must exceed the 25 s that a cancelled job takes to end if its agent is gone. */
     private static final Duration JOB_END_TIMEOUT = Duration.ofSeconds(90);
 
-    /** How long a 0.3 leader, which does not report this step, may take to list an interrupted job's last checkpoint. */
-    private static final Duration LEGACY_LISTING_TIMEOUT = Duration.ofSeconds(10);
-
     private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
 
     private final ClusterClient cluster;
@@ -271,13 +268,12 @@ final class WalBackupSelector {
             }
             cluster.note("Ending job " + job.id() + ", to restore the WAL that it has stored.");
             var _ = cluster.write(api -> api.cancelJob(job.id()));
-            awaitListed(awaitEnd(job));
-        } else {
-            awaitListed(job);
+            awaitEnd(job);
         }
+        awaitListed();
     }
 
-    private JobView awaitEnd(JobView job) throws InterruptedException {
+    private void awaitEnd(JobView job) throws InterruptedException {
         long began = System.nanoTime();
         JobView now = job;
         while (now.state() == JobView.State.OPEN) {
@@ -289,10 +285,9 @@ final class WalBackupSelector {
             Thread.sleep(POLL_INTERVAL);
             now = cluster.read(api -> api.job(job.id()));
         }
-        return now;
     }
 
-    private void awaitListed(JobView job) throws InterruptedException {
+    private void awaitListed() throws InterruptedException {
         long began = System.nanoTime();
         Optional<Boolean> listing = shippingStatus().map(ClientView.Wal::listing);
         while (listing.orElse(false)) {
@@ -303,16 +298,6 @@ final class WalBackupSelector {
             }
             Thread.sleep(POLL_INTERVAL);
             listing = shippingStatus().map(ClientView.Wal::listing);
-        }
-        boolean mayFollow =
-                listing.isEmpty()
-                        && job.ended() != null
-                        && instant(job.ended()).isAfter(Instant.now().minusSeconds(60));
-        while (mayFollow
-                && newest().filter(b -> b.piece().backupTime().micros() >= job.started().micros())
-                        .isEmpty()
-                && System.nanoTime() - began < LEGACY_LISTING_TIMEOUT.toNanos()) {
-            Thread.sleep(POLL_INTERVAL);
         }
     }
 

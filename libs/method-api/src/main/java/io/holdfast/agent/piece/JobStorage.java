@@ -41,12 +41,6 @@ public interface JobStorage extends FrameSource, AutoCloseable {
     /** Frames acknowledged as fsynced. */
     long durableFrames();
 
-    /** Declared here too, because release 0.3 published it in this interface. */
-    @Override
-    default int readsToFillLink() {
-        return 1;
-    }
-
     /** Commits the data piece, or returns the missing ids. */
     Committed commit(byte[] pieceFrame) throws IOException;
 

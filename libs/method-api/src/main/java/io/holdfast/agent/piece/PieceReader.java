@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -223,13 +222,6 @@ public final class PieceReader implements AutoCloseable {
 
     private ReadAhead.Wanted wanted(Reference frame) {
         return new ReadAhead.Wanted(storage, frame);
-    }
-
-    /** How the {@code files} package of release 0.3 announces a walk. Its arguments are not needed. */
-    public synchronized void fetchAhead(Stream<ManifestEntry> folders, boolean recursive) {
-        if (readAhead == null) {
-            readAhead = new ReadAhead(decoder, List.of(), false);
-        }
     }
 
     /** The plain bytes of a chunk of a file. */

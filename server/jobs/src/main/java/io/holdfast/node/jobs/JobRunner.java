@@ -537,9 +537,8 @@ public final class JobRunner implements AutoCloseable {
             probePermits.acquire();
         }
         follower.silentSinceNanos += System.nanoTime() - from;
-        boolean oldAgent;
         try {
-            oldAgent = isOldAgent(job);
+            probe(job);
         } finally {
             if (queues) {
                 probePermits.release();
@@ -549,26 +548,28 @@ public final class JobRunner implements AutoCloseable {
         from = System.nanoTime();
         Job.Pair pair = job.job().pairs().getFirst();
         Endpoint storage = (job.isBackup() ? pair.output() : pair.input()).endpoint();
-        slot.acquireStorageSlots(stateStore.queries().currentStorage(storage), oldAgent);
+        slot.acquireStorageSlots(stateStore.queries().currentStorage(storage));
         follower.silentSinceNanos += System.nanoTime() - from;
         follower.hasSlot = true;
         clearWaiting(job.id(), follower);
     }
 
-    /** Also serves as the reachability probe. A refusal counts as reachable, and is reported when the job order is sent. */
-    private boolean isOldAgent(JobRecord job) throws RemoteException {
+    /** Throws if the agent is unreachable. A refusal is an answer, and is reported when the job order is sent. */
+    private void probe(JobRecord job) throws RemoteException {
         Endpoint agent = JobPlanner.agentOf(stateStore.queries(), job);
         try {
-            return !rpcClients
-                    .agent(agent, job.client(), PROBE_TIMEOUT)
-                    .describe(DescribeRequest.newBuilder().setContext(rpcClients.context()).build())
-                    .getCanAsk();
+            var _ =
+                    rpcClients
+                            .agent(agent, job.client(), PROBE_TIMEOUT)
+                            .describe(
+                                    DescribeRequest.newBuilder()
+                                            .setContext(rpcClients.context())
+                                            .build());
         } catch (StatusRuntimeException e) {
             RemoteException remote = AgentReportTruncator.wrapError(e);
             if (!(remote instanceof RemoteException.Refused)) {
                 throw remote;
             }
-            return false;
         }
     }
 

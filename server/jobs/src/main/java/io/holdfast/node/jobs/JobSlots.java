@@ -18,9 +18,6 @@ public final class JobSlots {
     /** Applies to backups and restores separately. Bounds the slots held by an agent that never ends its jobs. */
     public static final int MAX_JOBS_PER_CLIENT = 4;
 
-    /** Agents of 0.2 cannot wait for upload grants, so each needs one of a storage's few write streams. */
-    static final int MAX_OLD_AGENT_BACKUPS = 16;
-
     /** Scales with the heap, because each running backup needs a connection, its progress and its log. */
     public static final int MAX_BACKUPS_PER_LEADER =
             Math.clamp(Runtime.getRuntime().maxMemory() / 500_000, 64, 100_000);
@@ -46,7 +43,6 @@ public final class JobSlots {
     private final Function<Endpoint, StorageCapacity> capacities;
     private final Map<Key<UUID>, Places> slotsByClient = new ConcurrentHashMap<>();
     private final Map<Key<Endpoint>, Places> slotsByStorage = new ConcurrentHashMap<>();
-    private final Places oldAgentSlots = new Places(MAX_OLD_AGENT_BACKUPS);
     private final Places leaderSlots = new Places(MAX_BACKUPS_PER_LEADER);
 
     JobSlots(Function<Endpoint, StorageCapacity> capacities) {
@@ -99,10 +95,7 @@ public final class JobSlots {
                     WaitReason.CLIENT);
         }
 
-        void acquireStorageSlots(Endpoint storage, boolean oldAgent) throws InterruptedException {
-            if (backup && oldAgent) {
-                acquire(oldAgentSlots, WaitReason.OLD_AGENT);
-            }
+        void acquireStorageSlots(Endpoint storage) throws InterruptedException {
             Key<Endpoint> key = new Key<>(storage, backup);
             Places slots = slotsByStorage.computeIfAbsent(key, _ -> new Places(0));
             slots.resize(capacityOf(key));

@@ -11,12 +11,6 @@ import java.util.stream.Stream;
 public record WaitReason(String kind, String description) {
     static final WaitReason AGENT = new WaitReason("agent", "an agent that does not answer");
     static final WaitReason CLIENT = new WaitReason("client", "earlier jobs of the same client");
-    static final WaitReason OLD_AGENT =
-            new WaitReason(
-                    "old-agent",
-                    "one of the "
-                            + JobSlots.MAX_OLD_AGENT_BACKUPS
-                            + " places for agents of 0.2; upgrade them for more");
     public static final WaitReason LEADER =
             new WaitReason(
                     "leader",

@@ -243,9 +243,6 @@ final class TaskWorker {
                             "On its machine at " + machine.word() + ": " + reply.getMessage());
         } catch (StatusRuntimeException e) {
             return switch (e.getStatus().getCode()) {
-                case UNIMPLEMENTED ->
-                        TaskResult.failed(
-                                "The agent at " + agent + " is older than release 0.4. Upgrade it");
                 case UNAVAILABLE ->
                         throw ApiException.unavailable(
                                 "The agent at " + agent + " does not answer",

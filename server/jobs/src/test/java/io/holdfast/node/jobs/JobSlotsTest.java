@@ -36,14 +36,14 @@ class JobSlotsTest {
         }
     }
 
-    private Job start(boolean backup, UUID client, Endpoint storage, boolean oldAgent) {
+    private Job start(boolean backup, UUID client, Endpoint storage) {
         BlockingQueue<String> said = new LinkedBlockingQueue<>();
         threads.add(
                 Thread.startVirtualThread(() -> {
                     try (JobSlots.Claim claim =
                             slots.new Claim(backup, why -> said.add(why.kind()), Context.ROOT)) {
                         claim.acquireClientSlot(client);
-                        claim.acquireStorageSlots(storage, oldAgent);
+                        claim.acquireStorageSlots(storage);
                         said.add(RUNS);
                         Thread.sleep(Long.MAX_VALUE);
                     } catch (InterruptedException e) {
@@ -54,7 +54,7 @@ class JobSlotsTest {
     }
 
     private Job backup(Endpoint storage) {
-        return start(true, UUID.randomUUID(), storage, false);
+        return start(true, UUID.randomUUID(), storage);
     }
 
     @AfterEach
@@ -70,8 +70,8 @@ class JobSlotsTest {
         assertThat(third.next()).isEqualTo("stream");
 
         assertThat(backup(OTHER).next()).isEqualTo(RUNS);
-        assertThat(start(false, UUID.randomUUID(), ONE, false).next()).isEqualTo(RUNS);
-        assertThat(start(false, UUID.randomUUID(), ONE, false).next()).isEqualTo("restore");
+        assertThat(start(false, UUID.randomUUID(), ONE).next()).isEqualTo(RUNS);
+        assertThat(start(false, UUID.randomUUID(), ONE).next()).isEqualTo("restore");
         first.end();
         assertThat(third.next()).isEqualTo(RUNS);
     }
@@ -100,20 +100,10 @@ class JobSlotsTest {
         capacity = new StorageCapacity(100, 1);
         UUID client = UUID.randomUUID();
         for (int i = 0; i < JobSlots.MAX_JOBS_PER_CLIENT; i++) {
-            assertThat(start(true, client, ONE, false).next()).isEqualTo(RUNS);
+            assertThat(start(true, client, ONE).next()).isEqualTo(RUNS);
         }
-        assertThat(start(true, client, ONE, false).next()).isEqualTo("client");
-        assertThat(start(false, client, ONE, false).next()).isEqualTo(RUNS);
-    }
-
-    @Test
-    void oldAgentsWaitOnlyForEachOther() throws Exception {
-        capacity = new StorageCapacity(100, 1);
-        for (int i = 0; i < JobSlots.MAX_OLD_AGENT_BACKUPS; i++) {
-            assertThat(start(true, UUID.randomUUID(), ONE, true).next()).isEqualTo(RUNS);
-        }
-        assertThat(start(true, UUID.randomUUID(), ONE, true).next()).isEqualTo("old-agent");
-        assertThat(backup(ONE).next()).isEqualTo(RUNS);
+        assertThat(start(true, client, ONE).next()).isEqualTo("client");
+        assertThat(start(false, client, ONE).next()).isEqualTo(RUNS);
     }
 
     @Test
