@@ -1,6 +1,7 @@
 package io.holdfast.standard;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -36,9 +37,19 @@ public enum Overwrite {
 
     /** Reads the mode from a restore's output identifier; {@link #REFUSE} if it has none. */
     public static Overwrite of(Identifier output) {
-        return output.params().contains(new Identifier.Param.Positional(PARAM_NAME))
-                ? ALWAYS
-                : output.param(PARAM_NAME).map(Overwrite::ofWord).orElse(REFUSE);
+        return of(output.params());
+    }
+
+    static Overwrite of(List<Identifier.Param> params) {
+        if (params.contains(new Identifier.Param.Positional(PARAM_NAME))) {
+            return ALWAYS;
+        }
+        return params.stream()
+                .filter(p ->
+                        p instanceof Identifier.Param.KeyValue kv && kv.key().equals(PARAM_NAME))
+                .findFirst()
+                .map(param -> ofWord(param.value()))
+                .orElse(REFUSE);
     }
 
     /** Returns the identifier parameter that selects this mode; empty for {@link #REFUSE}. */

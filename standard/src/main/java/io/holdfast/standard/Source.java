@@ -68,6 +68,7 @@ public record Source(String method, String what, List<Param> params) {
                     "dry-run",
                     "numeric-owners",
                     "unprivileged",
+                    RestoreSpec.Flag.NO_UNDO.word(),
                     RestoreFlags.IN_PLACE);
 
     /** The parameters that a node adds to the output of any restore. A trailing colon marks a key. */
@@ -81,6 +82,7 @@ public record Source(String method, String what, List<Param> params) {
                     RestoreFlags.DELETE,
                     RestoreFlags.WARM,
                     RestoreFlags.GUARDED,
+                    RestoreSpec.Flag.NO_UNDO.word(),
                     "overwrite",
                     "overwrite:",
                     "dry-run",

@@ -41,8 +41,8 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.CronSchedule;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Uuid7;
 import java.io.IOException;
@@ -349,17 +349,7 @@ public final class HistorySeeder {
         UUID id = Uuid7.of(now / 1000, dice);
         apply(
                 new StateCommand.JobOpened(
-                        JobPlanner.restore(
-                                row,
-                                source.client(),
-                                "/restored",
-                                null,
-                                List.of(),
-                                Overwrite.REFUSE,
-                                false,
-                                false,
-                                null,
-                                id),
+                        JobPlanner.restore(row, source.client(), RestoreSpec.to("/restored"), id),
                         "restore",
                         source.client().id(),
                         ""));

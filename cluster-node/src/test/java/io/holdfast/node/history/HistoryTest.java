@@ -39,8 +39,8 @@ import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Job;
-import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.OwnerResource;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
@@ -386,13 +386,7 @@ class HistoryTest {
                             JobPlanner.restore(
                                     backup.row().orElseThrow(),
                                     other,
-                                    "/x",
-                                    null,
-                                    List.of(),
-                                    Overwrite.REFUSE,
-                                    dryRun,
-                                    false,
-                                    null,
+                                    RestoreSpec.to("/x").with(RestoreSpec.Flag.DRY_RUN, dryRun),
                                     TestCluster.jobId(dryRun ? 3 : 4)),
                             "restore",
                             other.id(),
@@ -530,13 +524,7 @@ class HistoryTest {
                 JobPlanner.restore(
                         backup.row().orElseThrow(),
                         cluster.lookup().client("crit"),
-                        "/x",
-                        null,
-                        List.of(),
-                        Overwrite.REFUSE,
-                        false,
-                        false,
-                        null,
+                        RestoreSpec.to("/x"),
                         TestCluster.jobId(number));
         return cluster.end(
                 cluster.open(job, "restore", TestCluster.CRIT, ""), JobState.FAILED, message);

@@ -1,5 +1,6 @@
 package io.holdfast.node.api;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +61,7 @@ public interface PlanApi {
      * @param to the site to which running clients move; absent to recover at the active site
      * @param atMicros recover the data as it was then; absent for the newest
      * @param trusted whether dumps may be loaded on the other machine, even if the plan does not say so
+     * @param noUndo as in {@link Requests.Restore}
      */
     record PlanStart(
             UUID id,
@@ -70,7 +72,8 @@ public interface PlanApi {
             @Nullable Long atMicros,
             boolean lastClean,
             boolean trusted,
-            @Nullable String reason) {}
+            @Nullable String reason,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean noUndo) {}
 
     /** What to do with a run. */
     enum PlanAction {
@@ -87,8 +90,14 @@ public interface PlanApi {
     /**
      * @param overwrite whether to replace what others have written to the stand-in
      * @param dryRun only lists what an update with {@code overwrite} would replace and remove
+     * @param noUndo as in {@link Requests.Restore}
      */
-    record WarmRequest(String client, boolean overwrite, boolean dryRun, @Nullable String reason) {}
+    record WarmRequest(
+            String client,
+            boolean overwrite,
+            boolean dryRun,
+            @Nullable String reason,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean noUndo) {}
 
     record WarmJobs(List<UUID> jobs) {}
 

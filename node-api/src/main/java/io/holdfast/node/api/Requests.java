@@ -81,6 +81,8 @@ public final class Requests {
      * @param operation as in {@link Backup}
      * @param grant lets the target's agent read another client's piece ({@code ReadGrantCrypto}), in base64url; absent
      *     when the piece is its own
+     * @param delete whether to remove from the target what the backup does not have
+     * @param noUndo whether what is replaced or removed is given up, instead of being saved first
      */
     public record Restore(
             UUID piece,
@@ -93,7 +95,8 @@ public final class Requests {
             boolean numericOwners,
             @Nullable UUID operation,
             @Nullable String grant,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean delete) {
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean delete,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean noUndo) {
         public Restore {
             include = List.copyOf(include);
         }
@@ -121,6 +124,7 @@ public final class Requests {
                     numericOwners,
                     operation,
                     grant,
+                    false,
                     false);
         }
     }

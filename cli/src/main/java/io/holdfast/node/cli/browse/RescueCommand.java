@@ -307,6 +307,7 @@ public final class RescueCommand extends ApiCommand {
                         false,
                         id,
                         null,
+                        false,
                         false);
         return JobCommandSupport.start(cluster, id, api -> api.startRestore(request));
     }

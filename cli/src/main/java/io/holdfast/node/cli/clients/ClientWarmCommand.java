@@ -2,6 +2,7 @@ package io.holdfast.node.cli.clients;
 
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PlanApi;
+import io.holdfast.node.cli.jobs.UndoOption;
 import io.holdfast.node.cli.support.ApiCommand;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
@@ -13,6 +14,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -37,6 +39,8 @@ final class ClientWarmCommand extends ApiCommand {
             description = "Only show what --overwrite would replace and remove.")
     private boolean dryRun;
 
+    @Mixin private UndoOption undo = new UndoOption();
+
     @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, for the audit log.")
     private @Nullable String reason;
 
@@ -48,7 +52,11 @@ final class ClientWarmCommand extends ApiCommand {
                     cluster.write(api ->
                                     api.warm(
                                             new PlanApi.WarmRequest(
-                                                    client, overwrite, dryRun, reason)))
+                                                    client,
+                                                    overwrite,
+                                                    dryRun,
+                                                    reason,
+                                                    undo.isGivenUp())))
                             .jobs());
             output.note((dryRun ? "Comparing" : "Updating") + " the stand-in of " + client + ".");
         }

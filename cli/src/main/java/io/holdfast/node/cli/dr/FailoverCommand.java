@@ -7,6 +7,7 @@ import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.cli.access.EmergencyAccess;
+import io.holdfast.node.cli.jobs.UndoOption;
 import io.holdfast.node.cli.support.ApiCommand;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
@@ -57,6 +58,8 @@ public final class FailoverCommand extends ApiCommand {
 
     @Option(names = "--trusted", description = "With --plan. " + PlanCommand.TRUSTED_HELP)
     private boolean trusted;
+
+    @Mixin private UndoOption undo = new UndoOption();
 
     @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
@@ -117,11 +120,11 @@ public final class FailoverCommand extends ApiCommand {
         List<ClusterClient.NodeHealth> nodes = cluster.failoverCandidates(to);
         ClusterClient.NodeHealth node = nodes.get(0);
         if (plan == null
-                ? trusted
+                ? trusted || undo.isGivenUp()
                 : node.api().plans().stream().noneMatch(known -> known.name().equals(plan))) {
             throw CliException.usage(
                     plan == null
-                            ? "--trusted needs --plan."
+                            ? (trusted ? "--trusted" : "--no-undo") + " needs --plan."
                             : "There is no plan '" + plan + "'; nothing was done.",
                     "See the plans with: holdfast plan list");
         }
@@ -186,7 +189,8 @@ public final class FailoverCommand extends ApiCommand {
                             null,
                             false,
                             trusted,
-                            confirmation.reason());
+                            confirmation.reason(),
+                            undo.isGivenUp());
             PlanRun run =
                     PlanRunPrinter.follow(
                             cluster, PlanCommand.start(cluster, start, output), output);

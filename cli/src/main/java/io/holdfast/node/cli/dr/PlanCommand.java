@@ -3,6 +3,7 @@ package io.holdfast.node.cli.dr;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
+import io.holdfast.node.cli.jobs.UndoOption;
 import io.holdfast.node.cli.support.ApiCommand;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
@@ -151,6 +152,8 @@ public final class PlanCommand {
         @Option(names = "--no-wait", description = NO_WAIT_HELP)
         private boolean noWait;
 
+        @Mixin private UndoOption undo = new UndoOption();
+
         @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
@@ -165,7 +168,8 @@ public final class PlanCommand {
                             at == null ? null : TimeOptions.latestBackupMicros(at),
                             lastClean,
                             trusted,
-                            confirmation.reason());
+                            confirmation.reason(),
+                            undo.isGivenUp());
             if (!dryRun) {
                 confirmation.require(
                         cluster,
@@ -210,7 +214,8 @@ public final class PlanCommand {
                             null,
                             false,
                             trusted,
-                            null);
+                            null,
+                            false);
             return report(cluster, start(cluster, request, output), !noWait, screens, output);
         }
     }

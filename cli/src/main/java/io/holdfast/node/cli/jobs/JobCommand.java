@@ -15,8 +15,9 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Identifier.Param.KeyValue;
-import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.RestoreSpec;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -179,18 +180,21 @@ public final class JobCommand {
                             .orElse(null);
             String grant =
                     ReadGrantIssuer.issue(cluster, piece.piece(), client, passphraseFile, output);
+            RestoreSpec spec = RestoreSpec.of(target);
             var request =
                     new Requests.Restore(
                             piece.piece(),
                             client,
                             Source.place(place),
                             from,
-                            paramValues(target, "include"),
-                            Overwrite.of(target).word(),
-                            target.has("dry-run"),
-                            target.has("numeric-owners"),
+                            spec.include(),
+                            spec.overwrite().word(),
+                            spec.has(Flag.DRY_RUN),
+                            spec.has(Flag.NUMERIC_OWNERS),
                             id,
-                            grant);
+                            grant,
+                            spec.has(Flag.DELETE),
+                            spec.has(Flag.NO_UNDO));
             return api -> api.startRestore(request);
         }
 

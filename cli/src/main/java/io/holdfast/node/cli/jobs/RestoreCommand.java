@@ -143,6 +143,8 @@ public final class RestoreCommand extends ApiCommand {
                             + " rescue system needs. Default: by name, where the client knows it.")
     private boolean numericOwners;
 
+    @Mixin private UndoOption undo = new UndoOption();
+
     @Mixin private JobWaitOption waiting = new JobWaitOption();
 
     @Option(
@@ -215,7 +217,8 @@ public final class RestoreCommand extends ApiCommand {
                         numericOwners,
                         id,
                         grant,
-                        delete);
+                        delete,
+                        undo.isGivenUp());
         JobView job = JobCommandSupport.start(cluster, id, api -> api.startRestore(request));
         return waiting.report(cluster, job, output);
     }

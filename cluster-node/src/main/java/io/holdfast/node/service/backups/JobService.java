@@ -30,7 +30,8 @@ import io.holdfast.standard.Job;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.PolicyResource;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
 import io.holdfast.transport.wire.RemoteException;
@@ -38,6 +39,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -225,23 +227,10 @@ public record JobService(
                 ofOwner && !row.record().client().equals(target.id())
                         ? pieces.requestGrant(queries, row, target)
                         : request.grant();
-        Job job =
-                JobPlanner.restore(
-                        row.record(),
-                        target,
-                        request.targetPath(),
-                        request.from(),
-                        request.include(),
-                        parseOverwrite(request.overwrite()),
-                        request.dryRun(),
-                        request.numericOwners(),
-                        grant,
-                        id);
+        RestoreSpec spec = toSpec(request).withGrant(Optional.ofNullable(grant));
+        Job job = JobPlanner.restore(row.record(), target, spec, id);
         if (request.delete()) {
-            requireDeletable(request, ofOwner);
-            job =
-                    JobPlanner.withOutputParams(
-                            job, List.of(Identifier.positional(RestoreFlags.DELETE)));
+            requireDeletable(spec, ofOwner);
         }
         job.pairs()
                 .forEach(pair -> {
@@ -268,20 +257,32 @@ public record JobService(
         return job(id);
     }
 
-    private static void requireDeletable(Requests.Restore request, boolean ofOwner) {
+    /** An option counts whether it is a field of the request or a word in its target. */
+    private static RestoreSpec toSpec(Requests.Restore request) {
+        RestoreSpec written = RestoreSpec.to(request.targetPath());
+        Overwrite overwrite = parseOverwrite(request.overwrite());
+        return written.withOverwrite(
+                        overwrite == Overwrite.REFUSE ? written.overwrite() : overwrite)
+                .withPaths(
+                        Objects.requireNonNullElse(request.from(), written.from()),
+                        request.include().isEmpty() ? written.include() : request.include())
+                .with(Flag.DRY_RUN, request.dryRun())
+                .with(Flag.NUMERIC_OWNERS, request.numericOwners())
+                .with(Flag.DELETE, request.delete())
+                .with(Flag.NO_UNDO, request.noUndo());
+    }
+
+    private static void requireDeletable(RestoreSpec spec, boolean ofOwner) {
         if (ofOwner) {
             throw ApiException.forbidden(
                     "Refused: a data owner's restore removes no files", "Ask an operator");
         }
-        if (Source.isNamed(request.targetPath()) && !Source.parse(request.targetPath()).isTree()) {
+        if (!spec.writesFiles()) {
             throw ApiException.usage(
-                    "--delete is for folders, and "
-                            + request.targetPath()
-                            + " is restored as a whole",
+                    "--delete is for folders, and " + spec.target() + " is restored as a whole",
                     "Omit it");
         }
-        if (!Set.of(Overwrite.CHANGED, Overwrite.ALWAYS)
-                .contains(parseOverwrite(request.overwrite()))) {
+        if (!Set.of(Overwrite.CHANGED, Overwrite.ALWAYS).contains(spec.overwrite())) {
             throw ApiException.usage(
                     "--delete makes the target equal to the backup, so it must replace files too",
                     "Add --overwrite changed");

@@ -62,7 +62,8 @@ public record RestorePlan(
                 false,
                 job,
                 grant,
-                delete);
+                delete,
+                false);
     }
 
     /** Returns the equivalent {@code holdfast restore} command. */

@@ -68,7 +68,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
-import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageSession;
@@ -96,6 +96,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -471,13 +472,8 @@ class JobRunnerTest {
                         JobPlanner.restore(
                                 row,
                                 cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
-                                target,
-                                from,
-                                List.of(),
-                                Overwrite.REFUSE,
-                                false,
-                                false,
-                                null,
+                                RestoreSpec.to(target)
+                                        .withPaths(Objects.toString(from, ""), List.of()),
                                 TestCluster.jobId(1)),
                         "restore",
                         TestCluster.CRIT,

@@ -27,8 +27,8 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
-import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
 import java.nio.file.Path;
@@ -163,13 +163,7 @@ class ApiViewFactoryTest {
                         JobPlanner.restore(
                                 made.row().orElseThrow(),
                                 cluster.lookup().client("crit"),
-                                "/target",
-                                null,
-                                List.of(),
-                                Overwrite.REFUSE,
-                                false,
-                                false,
-                                null,
+                                RestoreSpec.to("/target"),
                                 TestCluster.jobId(2)),
                         "restore",
                         TestCluster.CRIT,

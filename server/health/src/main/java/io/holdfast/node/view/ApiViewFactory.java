@@ -36,6 +36,7 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import java.util.ArrayList;
@@ -110,7 +111,7 @@ public final class ApiViewFactory {
                         .map(p ->
                                 new JobView.Pair(
                                         input(queries, job, p),
-                                        queries.view(JobPlanner.withoutGrant(p.output()))))
+                                        queries.view(RestoreSpec.withoutGrant(p.output()))))
                         .toList(),
                 withLog ? tracked.lines() : List.of());
     }

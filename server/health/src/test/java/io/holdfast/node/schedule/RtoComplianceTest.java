@@ -15,6 +15,7 @@ import io.holdfast.replication.state.JobTotals;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Uuid7;
 import java.time.Duration;
 import java.time.Instant;
@@ -50,13 +51,7 @@ class RtoComplianceTest {
                 JobPlanner.restore(
                         backup.row().orElseThrow(),
                         lookup.client(onto).orElseThrow(),
-                        "/restore",
-                        null,
-                        List.of(),
-                        Overwrite.ALWAYS,
-                        false,
-                        false,
-                        null,
+                        RestoreSpec.to("/restore").withOverwrite(Overwrite.ALWAYS),
                         TestCluster.jobId(number));
         JobRecord open = cluster.open(job, "restore", onto, "");
         cluster.pass(takes);

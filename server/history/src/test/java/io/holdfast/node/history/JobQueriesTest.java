@@ -13,9 +13,8 @@ import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogRecord;
-import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreSpec;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -63,13 +62,7 @@ class JobQueriesTest {
                 JobPlanner.restore(
                         piece,
                         cluster.lookup().client("crit"),
-                        "/to",
-                        null,
-                        List.of(),
-                        Overwrite.REFUSE,
-                        true,
-                        false,
-                        null,
+                        RestoreSpec.to("/to").with(RestoreSpec.Flag.DRY_RUN),
                         TestCluster.jobId(2));
         JobRecord job =
                 cluster.end(

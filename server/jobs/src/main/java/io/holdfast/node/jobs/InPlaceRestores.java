@@ -15,6 +15,8 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreSpec;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
@@ -113,10 +115,8 @@ public final class InPlaceRestores {
             return true;
         }
         Identifier output = JobPlanner.output(restore);
-        Overwrite overwrite = Overwrite.of(output);
-        if (JobPlanner.isDryRun(restore.job())
-                || overwrite == Overwrite.NEVER
-                || overwrite == Overwrite.REFUSE) {
+        RestoreSpec spec = RestoreSpec.of(output);
+        if (spec.has(Flag.DRY_RUN) || !spec.overwrite().replaces()) {
             return false;
         }
         if (Source.isNamed(source) || Source.of(output).isPresent()) {
@@ -126,8 +126,8 @@ public final class InPlaceRestores {
                             pathInServer(Source.parse(source).what()),
                             pathInServer(output.location()));
         }
-        String from = output.param("from").orElse("");
-        List<String> includes = JobPlanner.includes(output);
+        String from = spec.from();
+        List<String> includes = spec.include();
         return (includes.isEmpty() ? Stream.of(from) : includes.stream())
                 .map(path ->
                         join(
@@ -168,11 +168,11 @@ public final class InPlaceRestores {
      */
     static List<String> sourcesRestoredInPlace(Job restore, CatalogRecord backup) {
         Identifier output = JobPlanner.location(restore);
-        Overwrite overwrite = Overwrite.of(output);
-        if (JobPlanner.isDryRun(restore)
-                || overwrite == Overwrite.NEVER
-                || overwrite == Overwrite.OLDER
-                || output.param("until").isPresent()) {
+        RestoreSpec spec = RestoreSpec.of(output);
+        if (spec.has(Flag.DRY_RUN)
+                || spec.overwrite() == Overwrite.NEVER
+                || spec.overwrite() == Overwrite.OLDER
+                || output.param("until").isPresent()) { // in any method's own notation too
             return List.of();
         }
         return BackupFacts.of(backup).sources().stream()
@@ -188,9 +188,10 @@ public final class InPlaceRestores {
         if (!Source.isNamed(source) && JobPlanner.isSystemRestore(output)) {
             return true;
         }
-        String from = join(root, output.param("from").orElse(""));
+        RestoreSpec spec = RestoreSpec.of(output);
+        String from = join(root, spec.from());
         String path = Source.path(source);
-        List<String> includes = JobPlanner.includes(output);
+        List<String> includes = spec.include();
         if (!ClientResource.isIn(path, from)
                 || (!includes.isEmpty()
                         && includes.stream()

@@ -21,7 +21,8 @@ import io.holdfast.standard.Chunking;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
-import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreSpec;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Source;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.WireCodec;
@@ -169,15 +170,15 @@ public final class JobOrderFactory {
             ChunkId header,
             RequestContext context) {
         Job.Pair pair = job.job().pairs().getFirst();
+        RestoreSpec spec = RestoreSpec.of(pair.output());
         RestoreOrder.Builder restore =
                 RestoreOrder.newBuilder()
                         .setPiece(WireCodec.bytes(row.piece()))
                         .setPieceHeader(WireCodec.bytes(header))
                         .setTarget(pair.output().location())
                         .setTold(reportedSize(row))
-                        .addAllInclude(JobPlanner.includes(pair.output()))
-                        .setOverwrite(
-                                RestoreOrder.Overwrite.valueOf(Overwrite.of(pair.output()).name()))
+                        .addAllInclude(spec.include())
+                        .setOverwrite(RestoreOrder.Overwrite.valueOf(spec.overwrite().name()))
                         .setRevoked(
                                 queries.state()
                                         .revokedSince()
@@ -186,20 +187,19 @@ public final class JobOrderFactory {
                                 NamedSourcePlanner.isCrossMachineRestore(
                                         row, job, JobPlanner.clientOf(queries, job).view()))
                         .addAllOwnSource(NamedSourcePlanner.ownDatabasesAtTarget(queries, row, job))
-                        .setDryRun(JobPlanner.isDryRun(job.job()));
+                        .setDryRun(spec.has(Flag.DRY_RUN));
         restore.setTrusted(
-                pair.output().has("trusted")
-                        && (!restore.getRevoked() || pair.output().has(Source.THOUGH_REVOKED)));
-        pair.output().param(JobPlanner.FROM_PARAM).ifPresent(restore::setFrom);
-        pair.output()
-                .param(JobPlanner.GRANT_PARAM)
-                .ifPresent(grant -> restore.setGrant(JobPlanner.parseGrant(grant)));
+                spec.has(Flag.TRUSTED) && (!restore.getRevoked() || spec.has(Flag.THOUGH_REVOKED)));
+        if (!spec.from().isEmpty()) {
+            restore.setFrom(spec.from());
+        }
+        spec.grant().ifPresent(grant -> restore.setGrant(JobPlanner.parseGrant(grant)));
         StateQueries machine = JobMachine.addressResolver(queries, job);
         return JobOrder.newBuilder()
                 .setContext(context)
                 .setJob(WireCodec.bytes(job.id()))
                 .setInput(machine.toPhysicalForRead(pair.input(), row.piece()).toString())
-                .setOutput(machine.toPhysical(JobPlanner.withoutGrant(pair.output())).toString())
+                .setOutput(machine.toPhysical(RestoreSpec.forMethod(pair.output())).toString())
                 .setRestore(restore)
                 .build();
     }

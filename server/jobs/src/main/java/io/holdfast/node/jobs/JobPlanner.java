@@ -18,9 +18,9 @@ import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Identifier.Param.KeyValue;
 import io.holdfast.standard.Identifier.Param.Positional;
 import io.holdfast.standard.Job;
-import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.PolicyResource;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
@@ -43,33 +43,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JobPlanner {
 
-    /** A param of a restore's output, repeated for each source that is missing from the backup. */
-    private static final String MISSING_SOURCE_PARAM = "without";
-
-    /** A param of a restore's output: the folder in the backup that maps to the target. */
-    static final String FROM_PARAM = "from";
-
     /** The method that reads a snapshot. A method's name is the first param. */
     private static final Positional SNAPSHOT_METHOD = new Positional("snap");
 
-    private static final Positional DRY_RUN = new Positional("dry-run");
-    private static final Positional NUMERIC_OWNERS = new Positional("numeric-owners");
-    private static final Positional UNPRIVILEGED = new Positional("unprivileged");
-
-    /** A param of a restore's output that lets the agent read another client's piece. Long, so hidden from users. */
-    static final String GRANT_PARAM = "grant";
-
     private JobPlanner() {}
-
-    public static Identifier withoutGrant(Identifier output) {
-        return new Identifier(
-                output.endpoint(),
-                output.method(),
-                output.params().stream()
-                        .filter(p -> !(p instanceof KeyValue kv && kv.key().equals(GRANT_PARAM)))
-                        .toList(),
-                output.location());
-    }
 
     /** @throws ApiException if the text is not a valid grant */
     public static Grant parseGrant(String text) {
@@ -268,56 +245,37 @@ public final class JobPlanner {
                         .toList();
     }
 
-    /** A restore of a catalogued piece onto a client. */
-    public static Job restore(
-            CatalogRecord row,
-            Client target,
-            String folder,
-            @Nullable String from,
-            List<String> include,
-            Overwrite overwrite,
-            boolean dryRun,
-            boolean numericOwners,
-            @Nullable String grant,
-            UUID job) {
-        Identifier location = Identifier.parse(row.location());
-        Identifier input = readIdentifier(location, row.piece());
-        List<Identifier.Param> params = new ArrayList<>();
-        overwrite.param().ifPresent(params::add);
-        if (dryRun) {
-            params.add(DRY_RUN);
+    /** A restore of a catalogued piece onto a client. The paths that {@code wanted} includes may be absolute. */
+    public static Job restore(CatalogRecord row, Client target, RestoreSpec wanted, UUID job) {
+        String from = wanted.from();
+        if (!wanted.writesFiles()) {
+            NamedSourcePlanner.requireRestorable(
+                    row, from, wanted.include(), Source.parse(wanted.target()));
         }
-        if (Source.isNamed(folder) && !Source.parse(folder).isTree()) {
-            NamedSourcePlanner.requireRestorable(row, from, include, Source.parse(folder));
-        }
-        if (numericOwners) {
-            params.add(NUMERIC_OWNERS);
-        }
-        if (ClientOwnership.isOwnerJob(job, target.id()) && !folder.equals(row.root())) {
-            // Otherwise a data owner's copy could give all users privileged programs that have
-            // since been patched.
-            params.add(UNPRIVILEGED);
-        }
-        List<String> wanted =
+        List<String> paths =
                 NamedSourcePlanner.pathsToRestore(
-                        row, folder, from, relativeIncludes(row.root(), include));
-        if (from != null && !from.isEmpty()) {
-            params.add(new KeyValue(FROM_PARAM, from));
+                        row, wanted.target(), from, relativeIncludes(row.root(), wanted.include()));
+        // Otherwise a data owner's copy could give all users privileged programs that have since
+        // been patched.
+        boolean isOwnersCopy =
+                ClientOwnership.isOwnerJob(job, target.id()) && !wanted.target().equals(row.root());
+        RestoreSpec spec =
+                wanted.withPaths(from, paths)
+                        .withMissing(
+                                MissingSourceDetector.missingSources(
+                                        row,
+                                        paths.isEmpty() && !from.isEmpty() ? List.of(from) : paths))
+                        .with(Flag.UNPRIVILEGED, isOwnersCopy);
+        if (Source.isNamed(spec.target())) {
+            ClientResource.requireNamed(spec.target(), true);
         }
-        wanted.forEach(path -> params.add(new KeyValue("include", path)));
-        MissingSourceDetector.missingSources(
-                        row, wanted.isEmpty() && from != null ? List.of(from) : wanted)
-                .forEach(path -> params.add(new KeyValue(MISSING_SOURCE_PARAM, path)));
-        if (grant != null) {
-            params.add(new KeyValue(GRANT_PARAM, grant));
-        }
-        Identifier output =
-                NamedSourcePlanner.restoreOutput(target.view().address(), folder, params);
+        Identifier input = readIdentifier(Identifier.parse(row.location()), row.piece());
+        Identifier output = spec.toIdentifier(target.view().address());
         return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
     }
 
     public static boolean isDryRun(Job restore) {
-        return restore.pairs().getFirst().output().params().contains(DRY_RUN);
+        return RestoreSpec.of(restore).has(Flag.DRY_RUN);
     }
 
     /** Whether a restore with this output writes all folders of its backup, although it selects only the rescue image. */
@@ -327,22 +285,21 @@ public final class JobPlanner {
 
     /** Whether a restore only prepares or tests a recovery, so that it counts in no history of restores. */
     public static boolean isPreparation(Job restore) {
-        return isDryRun(restore)
-                || location(restore).has(RestoreFlags.WARM)
-                || location(restore).has(RestoreFlags.TEST);
+        RestoreSpec spec = RestoreSpec.of(restore);
+        return spec.has(Flag.DRY_RUN) || spec.has(Flag.WARM) || spec.has(Flag.TEST);
     }
 
     /** Whether a restore writes all of its piece: no chosen paths, not only a difference, and no dry run. */
     public static boolean writesWholePiece(Job restore) {
-        Identifier output = restore.pairs().getFirst().output();
-        return output.param(FROM_PARAM).isEmpty()
-                && includes(output).isEmpty()
-                && !output.has(RestoreFlags.IN_PLACE)
+        RestoreSpec spec = RestoreSpec.of(restore);
+        return spec.from().isEmpty()
+                && spec.include().isEmpty()
+                && !spec.has(Flag.IN_PLACE)
                 && !isPreparation(restore);
     }
 
     static boolean hasNumericOwners(Job restore) {
-        return restore.pairs().getFirst().output().params().contains(NUMERIC_OWNERS);
+        return RestoreSpec.of(restore).has(Flag.NUMERIC_OWNERS);
     }
 
     /** The identifier from which a piece is read. */
@@ -469,7 +426,7 @@ public final class JobPlanner {
 
     /** Returns the sources that are missing or incomplete in a restore's backup. */
     static List<String> missingSources(JobRecord restore) {
-        return paramValues(restore.job().pairs().getFirst().output(), MISSING_SOURCE_PARAM);
+        return RestoreSpec.of(restore.job()).without();
     }
 
     static List<String> paramValues(Identifier identifier, String key) {
@@ -503,7 +460,7 @@ public final class JobPlanner {
     }
 
     static List<String> includes(Identifier output) {
-        return paramValues(output, "include");
+        return RestoreSpec.of(output).include();
     }
 
     static Client clientOf(StateQueries queries, JobRecord job) {

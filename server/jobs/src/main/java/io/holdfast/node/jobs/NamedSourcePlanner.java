@@ -9,9 +9,8 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
-import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.Identifier.Param;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourceKind;
@@ -24,7 +23,6 @@ import java.util.UUID;
 import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Plans the parts of jobs that concern named {@link Source}s, such as databases. Has no method-specific logic except for files. Pure. */
 public final class NamedSourcePlanner {
@@ -37,17 +35,6 @@ public final class NamedSourcePlanner {
 
     private NamedSourcePlanner() {}
 
-    /** Builds the output identifier of a restore into a folder or a named source. */
-    static Identifier restoreOutput(Endpoint agent, String target, List<Param> params) {
-        if (Source.isNamed(target)) {
-            ClientResource.requireNamed(target, true);
-            Source named = Source.parse(target);
-            List<Param> all = Stream.concat(named.params().stream(), params.stream()).toList();
-            return new Source(named.method(), named.what(), all).identifier(agent, "WRITE");
-        }
-        return new Identifier(agent, "WRITE", params, target);
-    }
-
     /**
      * Returns the paths that a restore writes, relative to the piece's root. An in-place restore omits dumps, which have no
      * original location among the client's files.
@@ -56,13 +43,12 @@ public final class NamedSourcePlanner {
      * @throws ApiException if dumps would have to be restored in place
      */
     static List<String> pathsToRestore(
-            CatalogRecord row, String target, @Nullable String from, List<String> chosen) {
+            CatalogRecord row, String target, String from, List<String> chosen) {
         sourceAt(row, restoreRoot(row, from))
                 .map(Source::parse)
                 .ifPresent(source -> requireUnambiguousFolder(source, target));
         Optional<String> named = namedSources(row).findFirst();
-        boolean inPlace =
-                target.equals("/") && row.root().equals("/") && (from == null || from.isEmpty());
+        boolean inPlace = target.equals("/") && row.root().equals("/") && from.isEmpty();
         if (named.isEmpty() || !inPlace && !Source.isInFolder(target)) {
             return chosen;
         }
@@ -117,8 +103,8 @@ public final class NamedSourcePlanner {
         return "holdfast restore " + MissingSourceDetector.shellQuote(row.piece() + ":" + source);
     }
 
-    private static String restoreRoot(CatalogRecord row, @Nullable String from) {
-        return from == null || from.isEmpty() ? row.root() : "/" + from;
+    private static String restoreRoot(CatalogRecord row, String from) {
+        return from.isEmpty() ? row.root() : "/" + from;
     }
 
     private static Optional<String> sourceAt(CatalogRecord row, String path) {
@@ -133,7 +119,7 @@ public final class NamedSourcePlanner {
             CatalogRecord row, JobRecord restore, ClientResource target) {
         Identifier output = JobPlanner.output(restore);
         Optional<Identifier> dumped =
-                sourceAt(row, restoreRoot(row, output.param("from").orElse(null)))
+                sourceAt(row, restoreRoot(row, RestoreSpec.of(output).from()))
                         .map(source -> Source.parse(source).identifier(output.endpoint(), "READ"));
         Site machine = JobMachine.siteOf(restore, target);
         return !isMadeAt(row, machine)
@@ -207,7 +193,7 @@ public final class NamedSourcePlanner {
 
     /** Refuses a target whose method cannot read the dump, and a restore of part of a dump. */
     static void requireRestorable(
-            CatalogRecord row, @Nullable String from, List<String> include, Source target) {
+            CatalogRecord row, String from, List<String> include, Source target) {
         String path = restoreRoot(row, from);
         Optional<String> source = sourceAt(row, path);
         String method = source.map(Source::parse).map(Source::method).orElse(Source.FILES);
@@ -336,7 +322,7 @@ public final class NamedSourcePlanner {
     private static boolean isIncluded(CatalogRecord row, Identifier output, String folder) {
         List<String> include = JobPlanner.includes(output);
         String root = row.root().equals("/") ? "" : row.root();
-        return (include.isEmpty() ? Stream.of(output.param("from").orElse("")) : include.stream())
+        return (include.isEmpty() ? Stream.of(RestoreSpec.of(output).from()) : include.stream())
                 .map(path -> root + "/" + path)
                 .anyMatch(path -> ClientResource.overlap(path, folder));
     }

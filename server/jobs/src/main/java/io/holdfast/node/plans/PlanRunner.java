@@ -251,7 +251,16 @@ public final class PlanRunner implements Runnable {
             try {
                 var request =
                         new PlanApi.PlanStart(
-                                context.newId(), name, true, null, false, null, false, false, null);
+                                context.newId(),
+                                name,
+                                true,
+                                null,
+                                false,
+                                null,
+                                false,
+                                false,
+                                null,
+                                false);
                 var _ = start(context, request, "schedule");
             } catch (ApiException e) {
                 LOG.warn("Plan {} is not tested: {}", name, e.getMessage());

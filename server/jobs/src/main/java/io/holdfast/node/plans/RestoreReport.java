@@ -11,6 +11,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.EndReason;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Source;
 import java.time.Instant;
 import java.util.List;
@@ -49,8 +50,9 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
                 backups.stream().filter(row -> row.piece().equals(piece)).findFirst();
         String caveat = backup.map(row -> caveat(row, backups)).orElse("");
         String time =
-                JobPlanner.output(job)
-                        .param("until")
+                RestoreSpec.of(job.job())
+                        .until()
+                        .map(Instant::toString)
                         .or(() -> backup.map(RestoreReport::timeOf))
                         .map(moment -> "As of " + moment + ". ")
                         .orElse("");

@@ -120,7 +120,8 @@ public final class RunPlanner {
                         request.atMicros(),
                         request.lastClean(),
                         request.trusted() || plan.trusted(),
-                        null);
+                        null,
+                        request.noUndo());
         return new PlanRun(
                 stored,
                 by,

@@ -13,11 +13,12 @@ import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.WalSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -78,41 +79,47 @@ final class SourceRestores {
         return kindOf(source).filter(SourceKind::hasLoadCheck).isPresent();
     }
 
-    /**
-     * @param machine the site of the machine that receives it
-     * @param trusted whether the operator vouches for dumps; turning on a warm stand-in counts as that
-     */
+    /** How a source is written for a purpose. The caller adds what its operator has allowed. */
+    static RestoreSpec spec(String source, Purpose purpose) {
+        RestoreSpec place = RestoreSpec.to(source);
+        boolean isFiles = place.writesFiles();
+        RestoreSpec spec = place.with(Flag.IN_PLACE, isFiles);
+        return switch (purpose) {
+            // Turning on a warm stand-in counts as vouching for its dumps.
+            case WARM, WARM_OVERWRITE ->
+                    spec.with(Flag.WARM)
+                            .with(Flag.TRUSTED, !isFiles)
+                            .withOverwrite(
+                                    purpose == Purpose.WARM ? Overwrite.REFUSE : Overwrite.ALWAYS);
+            case TEST -> spec.with(Flag.TEST);
+            case RECOVER, PREVIEW ->
+                    spec.withOverwrite(isFiles ? Overwrite.CHANGED : Overwrite.ALWAYS)
+                            .with(Flag.DELETE, isFiles)
+                            .with(Flag.START, isGuest(source))
+                            .with(Flag.DRY_RUN, purpose == Purpose.PREVIEW);
+        };
+    }
+
+    /** Vouches for a dump. The method for files does not know the word. */
+    static RestoreSpec trusted(RestoreSpec spec) {
+        return spec.with(Flag.TRUSTED, !spec.writesFiles());
+    }
+
+    /** Spares the writes of others in a warm copy. A database or guest needs no guard, since its restore keeps such files. */
+    static RestoreSpec guarded(RestoreSpec spec) {
+        return spec.with(Flag.GUARDED, !Source.isNamed(spec.target()) || isDisk(spec.target()));
+    }
+
+    /** @param machine the site of the machine that receives it */
     static StateCommand.JobOpened open(
             StateQueries queries,
             Client client,
             Site machine,
             RecoveryPoint point,
-            Purpose purpose,
-            boolean trusted,
+            RestoreSpec spec,
             UUID id) {
         CatalogRecord backup = point.backup();
         String source = point.source();
-        boolean isWarm = purpose == Purpose.WARM || purpose == Purpose.WARM_OVERWRITE;
-        boolean isFiles = !Source.isNamed(source) || Source.parse(source).isTree();
-        List<Identifier.Param> params = new ArrayList<>();
-        if (isFiles || isWarm || trusted) {
-            // First, since any other leading word would be read as the name of a method.
-            params.add(Identifier.positional(isFiles ? RestoreFlags.IN_PLACE : "trusted"));
-        }
-        if (isWarm || purpose == Purpose.TEST) {
-            params.add(Identifier.positional(isWarm ? RestoreFlags.WARM : RestoreFlags.TEST));
-        } else if (isFiles || isGuest(source)) {
-            params.add(Identifier.positional(isFiles ? RestoreFlags.DELETE : RestoreFlags.START));
-        }
-
-        point.until()
-                .ifPresent(moment -> params.add(Identifier.keyValue("until", moment.toString())));
-        Overwrite overwrite =
-                switch (purpose) {
-                    case WARM, TEST -> Overwrite.REFUSE;
-                    case WARM_OVERWRITE -> Overwrite.ALWAYS;
-                    case RECOVER, PREVIEW -> isFiles ? Overwrite.CHANGED : Overwrite.ALWAYS;
-                };
         String from =
                 WalSource.isOf(backup)
                         ? ""
@@ -120,39 +127,20 @@ final class SourceRestores {
                                 .substring(backup.root().length())
                                 .replaceFirst("^/", "");
         Job job =
-                JobPlanner.withOutputParams(
-                        JobPlanner.restore(
-                                backup,
-                                client,
-                                source,
-                                from,
-                                List.of(),
-                                overwrite,
-                                purpose == Purpose.PREVIEW,
-                                false,
-                                null,
-                                id),
-                        params);
+                JobPlanner.restore(
+                        backup,
+                        client,
+                        spec.withPaths(from, List.of()).withUntil(point.until()),
+                        id);
         job = JobPlanner.withInputParam(job, Identifier.keyValue(SOURCE_PARAM, source));
         if (machine != MachinesInService.addressedMachine(client.view(), queries.activeSite())) {
             job = JobMachine.restoreOnOtherMachine(job);
         }
         String level =
-                isWarm ? RestoreFlags.WARM : purpose == Purpose.TEST ? RestoreFlags.TEST : "";
+                spec.has(Flag.WARM)
+                        ? RestoreFlags.WARM
+                        : spec.has(Flag.TEST) ? RestoreFlags.TEST : "";
         return new StateCommand.JobOpened(job, "restore", client.id(), level);
-    }
-
-    /** Spares the writes of others in a warm copy. A database or guest needs no guard, since its restore keeps such files. */
-    static StateCommand.JobOpened guarded(StateCommand.JobOpened restore, String source) {
-        if (Source.isNamed(source) && !isDisk(source)) {
-            return restore;
-        }
-        return new StateCommand.JobOpened(
-                JobPlanner.withOutputParams(
-                        restore.job(), List.of(Identifier.positional(RestoreFlags.GUARDED))),
-                restore.kind(),
-                restore.client(),
-                restore.level());
     }
 
     static boolean shipsWalOf(JobRecord job, String source) {

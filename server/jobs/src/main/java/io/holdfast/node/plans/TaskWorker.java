@@ -24,7 +24,6 @@ import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
-import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Deed;
@@ -32,6 +31,8 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
@@ -349,12 +350,17 @@ final class TaskWorker {
     }
 
     private void open(Client client, RecoveryPoint point, Purpose purpose) {
-        StateCommand.JobOpened restore =
-                SourceRestores.open(
-                        queries(), client, machine, point, purpose, run.request().trusted(), id);
+        RestoreSpec spec =
+                SourceRestores.spec(point.source(), purpose)
+                        .with(Flag.NO_UNDO, run.request().noUndo());
+        if (run.request().trusted()) {
+            spec = SourceRestores.trusted(spec);
+        }
         // A move has checked its copies before it stopped anything.
-        boolean isGuarded = run.request().to() == null && !needsNoRestore(client);
-        context.open(isGuarded ? SourceRestores.guarded(restore, point.source()) : restore);
+        if (run.request().to() == null && !needsNoRestore(client)) {
+            spec = SourceRestores.guarded(spec);
+        }
+        context.open(SourceRestores.open(queries(), client, machine, point, spec, id));
         if (run.changesClients()) {
             context.audit()
                     .note(

@@ -6,6 +6,7 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
 import java.util.Comparator;
 import java.util.List;
@@ -57,7 +58,13 @@ public final class WarmFollower {
                             .findFirst();
             try {
                 if (due.isPresent()) {
-                    var _ = open(queries, copies.client(), due.get(), SourceRestores.Purpose.WARM);
+                    var _ =
+                            open(
+                                    queries,
+                                    copies.client(),
+                                    due.get(),
+                                    SourceRestores.Purpose.WARM,
+                                    false);
                     free--;
                 }
             } catch (ApiException e) {
@@ -105,16 +112,22 @@ public final class WarmFollower {
                         : request.overwrite()
                                 ? SourceRestores.Purpose.WARM_OVERWRITE
                                 : SourceRestores.Purpose.WARM;
-        return points.stream().map(point -> open(queries, client, point, purpose)).toList();
+        return points.stream()
+                .map(point -> open(queries, client, point, purpose, request.noUndo()))
+                .toList();
     }
 
     private UUID open(
             StateQueries queries,
             Client client,
             RecoveryPoint point,
-            SourceRestores.Purpose purpose) {
+            SourceRestores.Purpose purpose,
+            boolean noUndo) {
         UUID id = context.newId();
-        context.open(SourceRestores.open(queries, client, Site.DR, point, purpose, true, id));
+        RestoreSpec spec =
+                SourceRestores.trusted(SourceRestores.spec(point.source(), purpose))
+                        .with(RestoreSpec.Flag.NO_UNDO, noUndo);
+        context.open(SourceRestores.open(queries, client, Site.DR, point, spec, id));
         context.jobRunner().failFast(id); // stand-ins that are off must not hold the few slots
         return id;
     }

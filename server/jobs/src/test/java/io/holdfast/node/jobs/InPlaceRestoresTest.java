@@ -7,8 +7,10 @@ import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreSpec;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,13 +70,11 @@ class InPlaceRestoresTest {
                         JobPlanner.restore(
                                 row,
                                 client,
-                                target,
-                                from,
-                                Stream.ofNullable(include).toList(),
-                                overwrite,
-                                false,
-                                false,
-                                null,
+                                RestoreSpec.to(target)
+                                        .withPaths(
+                                                Objects.toString(from, ""),
+                                                Stream.ofNullable(include).toList())
+                                        .withOverwrite(overwrite),
                                 TestCluster.jobId(2)),
                         "restore",
                         client.id(),

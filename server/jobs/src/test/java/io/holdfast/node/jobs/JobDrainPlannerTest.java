@@ -11,7 +11,7 @@ import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Job;
-import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.util.List;
@@ -135,13 +135,7 @@ class JobDrainPlannerTest {
                 JobPlanner.restore(
                         new CatalogRow(row, TestCluster.chunkId(1)).record(),
                         cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
-                        "/target",
-                        null,
-                        List.of(),
-                        Overwrite.REFUSE,
-                        false,
-                        false,
-                        null,
+                        RestoreSpec.to("/target"),
                         TestCluster.jobId(2));
         JobRecord job = cluster.open(restore, "restore", TestCluster.CRIT, "");
         String message = JobDrainPlanner.checkpointMessage(job, Optional.empty());

@@ -23,6 +23,7 @@ import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.wire.WireCodec;
@@ -80,13 +81,7 @@ class JobPlannerTest {
                 JobPlanner.restore(
                         row,
                         cluster.lookup().client(target).orElseThrow(),
-                        "/target",
-                        null,
-                        include,
-                        overwrite,
-                        false,
-                        false,
-                        null,
+                        RestoreSpec.to("/target").withPaths("", include).withOverwrite(overwrite),
                         TestCluster.jobId(2));
         return cluster.open(job, "restore", target, "");
     }
@@ -509,13 +504,11 @@ class JobPlannerTest {
                 JobPlanner.restore(
                         row,
                         cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
-                        "/target",
-                        "etc",
-                        List.of("etc/fstab"),
-                        Overwrite.OLDER,
-                        true,
-                        true,
-                        null,
+                        RestoreSpec.to("/target")
+                                .withPaths("etc", List.of("etc/fstab"))
+                                .withOverwrite(Overwrite.OLDER)
+                                .with(RestoreSpec.Flag.DRY_RUN)
+                                .with(RestoreSpec.Flag.NUMERIC_OWNERS),
                         TestCluster.jobId(2));
         JobRecord job = cluster.open(planned, "restore", TestCluster.CRIT, "");
         JobOrder order =

@@ -11,9 +11,11 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,13 +83,11 @@ class LateBackupTest {
                 JobPlanner.restore(
                         row,
                         client,
-                        target,
-                        from,
-                        Stream.ofNullable(include).toList(),
-                        overwrite,
-                        false,
-                        false,
-                        null,
+                        RestoreSpec.to(target)
+                                .withPaths(
+                                        Objects.toString(from, ""),
+                                        Stream.ofNullable(include).toList())
+                                .withOverwrite(overwrite),
                         TestCluster.jobId(++jobs));
         return dr.open(
                 InPlaceRestores.withConfirmedSources(dr.state(), client, job, row, this::history),

@@ -13,7 +13,7 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.ClientResource;
-import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
 import java.util.Arrays;
@@ -271,13 +271,7 @@ class MissingSourceDetectorTest {
                         JobPlanner.restore(
                                 lacks.row().orElseThrow(),
                                 cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
-                                "/restore",
-                                null,
-                                List.of(),
-                                Overwrite.REFUSE,
-                                false,
-                                false,
-                                null,
+                                RestoreSpec.to("/restore"),
                                 TestCluster.jobId(3)),
                         "restore",
                         TestCluster.CRIT,

@@ -14,7 +14,7 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
-import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RevocationResource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
@@ -25,6 +25,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -62,13 +63,8 @@ class NamedSourcePlannerTest {
                 JobPlanner.restore(
                         row,
                         client(),
-                        target,
-                        from,
-                        List.of(include),
-                        Overwrite.REFUSE,
-                        false,
-                        false,
-                        null,
+                        RestoreSpec.to(target)
+                                .withPaths(Objects.toString(from, ""), List.of(include)),
                         TestCluster.jobId(++jobs));
         return cluster.open(job, "restore", TestCluster.CRIT, "");
     }

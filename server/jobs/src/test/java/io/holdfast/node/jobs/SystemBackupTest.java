@@ -16,10 +16,12 @@ import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.OwnerResource;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
@@ -49,13 +51,9 @@ class SystemBackupTest {
                 JobPlanner.restore(
                         row,
                         client,
-                        target,
-                        from,
-                        List.of(),
-                        Overwrite.ALWAYS,
-                        false,
-                        false,
-                        null,
+                        RestoreSpec.to(target)
+                                .withPaths(Objects.toString(from, ""), List.of())
+                                .withOverwrite(Overwrite.ALWAYS),
                         TestCluster.jobId(2));
         return InPlaceRestores.sourcesRestoredInPlace(restore, row);
     }

@@ -24,7 +24,16 @@ class RunRulesTest {
     private static PlanRun newRun(boolean test, List<Task> tasks) {
         var request =
                 new PlanApi.PlanStart(
-                        UUID.randomUUID(), "shop", test, null, false, null, false, false, null);
+                        UUID.randomUUID(),
+                        "shop",
+                        test,
+                        null,
+                        false,
+                        null,
+                        false,
+                        false,
+                        null,
+                        false);
         List<PlanRun.Stage> stages = Collections.nCopies(3, new PlanRun.Stage("step", null));
         return new PlanRun(
                 request, "ada", "dr", "1.local", State.RUNNING, NOW, null, stages, tasks);

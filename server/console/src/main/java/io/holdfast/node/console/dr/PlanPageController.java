@@ -56,7 +56,8 @@ class PlanPageController {
                         null,
                         false,
                         !request.field("trusted").isEmpty(),
-                        DrFormSupport.AUDIT_REASON);
+                        DrFormSupport.AUDIT_REASON,
+                        false);
         try {
             return request.redirect("/plans/runs/" + request.api().startPlan(start).id());
         } catch (ApiException e) {

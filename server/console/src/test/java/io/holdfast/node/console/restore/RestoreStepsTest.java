@@ -16,12 +16,14 @@ import io.holdfast.node.state.TestCluster;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.web.model.RestoreJobPageModel;
 import io.holdfast.web.model.RestorePlan;
 import io.holdfast.web.model.RestoreSelection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -61,13 +63,10 @@ class RestoreStepsTest {
                 JobPlanner.restore(
                         row,
                         TestCluster.create().lookup().client("crit"),
-                        asked.targetPath(),
-                        asked.from(),
-                        asked.include(),
-                        plan.overwrite(),
-                        true,
-                        false,
-                        null,
+                        RestoreSpec.to(asked.targetPath())
+                                .withPaths(Objects.toString(asked.from(), ""), asked.include())
+                                .withOverwrite(plan.overwrite())
+                                .with(RestoreSpec.Flag.DRY_RUN),
                         FakeNodeApi.JOB);
         IdentifierView output =
                 new IdentifierView(
