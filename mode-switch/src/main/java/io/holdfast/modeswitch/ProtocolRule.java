@@ -19,6 +19,8 @@ enum ProtocolRule {
     PERSIST_PROMISE,
     /** A promise is persisted before it is announced. */
     PERSIST_BEFORE_ANNOUNCE,
+    /** A member whose effect fails stops, instead of performing the remaining ones. */
+    STOP_AT_FAILED_EFFECT,
     /** A promise is given to one candidate. */
     PROMISE_NAMES_CANDIDATE,
     /** A promotion reads a quorum of its site's members. */

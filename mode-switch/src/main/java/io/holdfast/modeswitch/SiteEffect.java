@@ -6,7 +6,7 @@ import java.util.Set;
 
 /**
  * An action that the site state machine requests. The caller executes them sequentially, in order. Persisting precedes announcing,
- * so a crash between two effects never announces something untrue.
+ * so a crash between two effects never announces something untrue. If one fails, the caller must end its process, as in a crash.
  *
  * <p>Numbered profiles (P), transitions (T) and rules (R) are defined in mode-switch/DESIGN.md.
  */

@@ -65,6 +65,7 @@ class MutationTest {
                     P2_SMALL;
             case CONFIRM_ASKS_OWN,
                     PERSIST_BEFORE_ANNOUNCE,
+                    STOP_AT_FAILED_EFFECT,
                     PROMISE_NAMES_CANDIDATE,
                     READ_QUORUM,
                     SEAL,

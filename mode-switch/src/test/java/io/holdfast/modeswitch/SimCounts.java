@@ -19,6 +19,7 @@ final class SimCounts {
     long switchovers;
     long takenBack;
     long strikes;
+    long failedEffects;
     long sitesAdded;
     long sitesRemoved;
     long lies;

@@ -59,6 +59,7 @@ final class Simulation {
 
     private final long seed;
     private final SplittableRandom random;
+    private final SimDisks disks;
     private final Map<String, SimMember> byId = new HashMap<>();
     private final Map<Epoch, SimGroup> groups = new HashMap<>();
     private final Map<Epoch, String> openers = new HashMap<>();
@@ -98,6 +99,7 @@ final class Simulation {
         net = new SimNetwork(this, count);
         raft = new SimRaft(this, count);
         shell = new SimShell(this);
+        disks = new SimDisks(this, seed);
         checks = new SimChecks(this, count);
         operator = new SimOperator(this, new SplittableRandom(~seed));
         init(first);
@@ -600,7 +602,7 @@ final class Simulation {
         }
     }
 
-    /** One step of a member's machine, and its effects; a crash may come between any two. */
+    /** One step of a member's machine, and its effects; a crash may come between any two, and a write may fail. */
     @SuppressWarnings("OptionalEquality") // a new attempt may equal the last one
     void step(SimMember m, SiteEvent event) {
         counts.events++;
@@ -636,6 +638,13 @@ final class Simulation {
                 return;
             }
             if (!calm && i > 0 && random.nextInt(400) == 0) {
+                crash(m);
+                return;
+            }
+            if (!calm && disks.fail(m, effects.get(i))) {
+                if (!rules.isEnabled(ProtocolRule.STOP_AT_FAILED_EFFECT)) {
+                    continue;
+                }
                 crash(m);
                 return;
             }

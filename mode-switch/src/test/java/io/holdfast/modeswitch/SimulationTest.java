@@ -52,6 +52,7 @@ class SimulationTest {
         assertThat(all.isolations).as("members cut off").isGreaterThan(seeds);
         assertThat(all.stops).as("processes stopped").isGreaterThan(seeds);
         assertThat(all.crashes).as("crashes").isGreaterThan(seeds / 2);
+        assertThat(all.failedEffects).as("effects that failed").isGreaterThan(seeds / 50);
         assertThat(all.lostWrites).as("writes lost in a crash").isGreaterThan(seeds / 20);
         assertThat(all.wipes).as("storages lost").isGreaterThan(seeds / 20);
         assertThat(all.readmissions).as("storages admitted again").isGreaterThan(seeds / 20);
@@ -145,6 +146,20 @@ class SimulationTest {
             struck += Simulation.run(seed, profile, EnabledProtocolRules.ALL).strikes;
         }
         assertThat(struck).isGreaterThan(5);
+    }
+
+    @Test
+    void goingOnAfterAFailedEffectGrantsAnUnsavedPromise() {
+        var rules = new EnabledProtocolRules(EnumSet.of(ProtocolRule.STOP_AT_FAILED_EFFECT));
+        SimViolation broken =
+                catchThrowableOfType(
+                        SimViolation.class,
+                        () -> {
+                            for (long seed = 1; seed <= 200; seed++) {
+                                var _ = Simulation.run(seed, SimProfile.P2, rules);
+                            }
+                        });
+        assertThat(broken.invariant()).isEqualTo("I13");
     }
 
     /** What a failing seed prints: the violation, how it came to it, and the command that shows all. */

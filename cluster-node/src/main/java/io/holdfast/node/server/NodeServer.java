@@ -60,7 +60,7 @@ public final class NodeServer implements AutoCloseable {
         StorageWiring storage = new StorageWiring(parts, core, rehearsing, onFatal);
         JobWiring jobs =
                 new JobWiring(parts, core, storage, () -> lateServices.get().jobApi, wholeApi);
-        SiteWiring site = new SiteWiring(parts, core, jobs, lateServices);
+        SiteWiring site = new SiteWiring(parts, core, jobs, lateServices, onFatal);
         ServiceWiring services = new ServiceWiring(parts, core, storage, jobs, site, wholeApi);
         lateServices.bind(services);
         ApiWiring api = new ApiWiring(parts, core, jobs, site, services, wholeApi, recentLog);

@@ -32,7 +32,12 @@ final class SiteWiring {
     final GcCoordinator gc;
     final SiteStateMachineDriver controller;
 
-    SiteWiring(NodeParts parts, CoreWiring core, JobWiring jobs, Supplier<ServiceWiring> services)
+    SiteWiring(
+            NodeParts parts,
+            CoreWiring core,
+            JobWiring jobs,
+            Supplier<ServiceWiring> services,
+            Consumer<String> onFatal)
             throws IOException {
         NodeConfig config = core.config;
         RaftClusterStateStore stateStore = core.stateStore;
@@ -106,7 +111,8 @@ final class SiteWiring {
                                 core.switchSteps,
                                 leaderTasks,
                                 operations,
-                                core.backoff));
+                                core.backoff,
+                                onFatal));
         core.authority.driver().bind(controller);
     }
 

@@ -51,7 +51,8 @@ public final class SiteDependencies {
 
         void persistPromise(Epoch epoch, String candidate) throws IOException, StaleEpochException;
 
-        void askPromise(String member, String candidate, Epoch epoch) throws RemoteException;
+        /** Returns the member's durable promise after it has granted this one. */
+        Epoch askPromise(String member, String candidate, Epoch epoch) throws RemoteException;
 
         /** Whether the witness cannot reach these members either. */
         boolean askWitness(String witness, Set<String> lost, long term, long requestId)

@@ -42,6 +42,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -49,6 +50,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,9 +60,12 @@ import org.slf4j.LoggerFactory;
  * Drives {@link SiteStateMachine}: converts inputs into events, steps it on a single thread, and executes the effects in order.
  * Contains no decision logic.
  *
- * <p>Effects that wait for others (promises, draining, barriers, reconciling) run on virtual threads and come back as events. A
- * failed effect is reported to the attempt's waiters, logged, and shown in {@link #problem()}; the machine's state is kept, and its
- * next tick tries again or gives up.
+ * <p>The machine takes each effect of a step for done. If one fails, as on a full disk, the node therefore stops before the next:
+ * the protocol survives a crash between any two.
+ *
+ * <p>Effects that wait for others (promises, draining, barriers, reconciling) run on virtual threads and come back as events. Their
+ * failure is reported to the attempt's waiters, logged, and shown in {@link #problem()}; the machine's next tick tries again or
+ * gives up.
  *
  * <p>Longer than 700 lines because it is one table, of every effect and what performs it, whose order matters.
  */
@@ -68,6 +74,9 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     static final Duration POLL_INTERVAL = Duration.ofMillis(300);
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final Set<SiteRole> SETTLED_ROLES =
+            Set.of(SiteRole.ACTIVE, SiteRole.STANDBY, SiteRole.WITNESS);
 
     private static final long EXPIRED_LEASE_AGE_NANOS = Duration.ofDays(1).toNanos();
     private static final Logger LOG = LoggerFactory.getLogger(SiteStateMachineDriver.class);
@@ -99,12 +108,17 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     private final AtomicLong witnessQueryIds = new AtomicLong();
     private final AtomicBoolean rollingBack = new AtomicBoolean();
     private final IdleBackoff backoff;
+    private final Consumer<String> onFatal;
     private volatile @Nullable Site preferredSite;
     private volatile SiteState state;
-    private volatile String problem = "";
+
+    /** Why work has last failed, by its name. Replaced when the site settles, so that work begun earlier reports to nobody. */
+    private volatile Map<String, String> problems = new ConcurrentSkipListMap<>();
+
     private volatile boolean closed;
     private @Nullable Thread eventThread;
 
+    /** @param onFatal receives the reason why this process must exit */
     public SiteStateMachineDriver(
             SiteStateMachineConfig config,
             UUID cluster,
@@ -116,7 +130,9 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             SiteDependencies.Steps switchSteps,
             SiteDependencies.Services services,
             SiteSwitchService switchService,
-            IdleBackoff backoff) {
+            IdleBackoff backoff,
+            Consumer<String> onFatal) {
+        this.onFatal = onFatal;
         this.backoff = backoff;
         this.config = config;
         this.cluster = cluster;
@@ -181,8 +197,11 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         return Comparators.max(epochGuard.max(), state.epoch());
     }
 
+    /** Returns what has failed since the site last settled, and has not succeeded since; empty if nothing has. */
     public String problem() {
-        return problem;
+        return problems.entrySet().stream()
+                .map(problem -> problem.getKey() + ": " + problem.getValue())
+                .collect(Collectors.joining("; "));
     }
 
     /** Whether this node serves writes: it leads the active site. */
@@ -357,16 +376,21 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             RunningSiteSwitch command = switchService.currentCommand();
             SiteState before = state;
             SiteStepResult decision;
+            String eventName = event.getClass().getSimpleName();
             try {
                 decision = SiteStateMachine.step(before, event);
+                problems.remove(eventName);
             } catch (RuntimeException e) {
                 LOG.error("The site machine refused {} in {}", event, before.describe(), e);
-                problem = ErrorText.of(e);
+                problems.put(eventName, ErrorText.of(e));
                 continue;
             }
             state = decision.state();
             if (before.role() != state.role()) {
                 backoff.recordActivity();
+                if (SETTLED_ROLES.contains(state.role())) {
+                    problems = new ConcurrentSkipListMap<>();
+                }
                 LOG.info(
                         "Site {}: {} -> {} by {}",
                         config.site().word(),
@@ -377,15 +401,29 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             for (SiteEffect effect : decision.effects()) {
                 try {
                     perform(effect, command);
-                } catch (IOException | StaleEpochException | RuntimeException e) {
-                    LOG.error("Effect {} failed", effect, e);
-                    problem = effect.getClass().getSimpleName() + ": " + e.getMessage();
-                    if (!(effect instanceof SiteEffect.CommitReplication)) {
-                        switchService.onFailed(command, effect.toString(), e);
-                    }
+                } catch (StaleEpochException e) {
+                    // A higher promise is on disk, and includes this one. The poller reports it.
+                    LOG.warn("Effect {} is overtaken: {}", effect, e.getMessage());
+                    switchService.onFailed(command, effect.toString(), e);
+                } catch (IOException | RuntimeException e) {
+                    stopNode(effect, command, e);
+                    return;
                 }
             }
             switchService.onStep(command, before, state, event);
+        }
+    }
+
+    /** Withdraws the state, which claims more than was done, and ends the process. */
+    private void stopNode(SiteEffect failed, @Nullable RunningSiteSwitch command, Exception cause) {
+        state = SiteState.booting(config);
+        pendingPromises.values().forEach(answer -> answer.completeExceptionally(cause));
+        switchService.onFailed(command, failed.toString(), cause);
+        if (!closed) { // closing interrupts a write
+            LOG.error("Effect {} failed", failed, cause);
+            onFatal.accept(
+                    "A step of the failover protocol has failed (%s): %s"
+                            .formatted(failed.getClass().getSimpleName(), ErrorText.of(cause)));
         }
     }
 
@@ -587,9 +625,11 @@ public final class SiteStateMachineDriver implements AutoCloseable {
 
     private Runnable withErrorHandling(
             String name, OnFailure onFailure, Work work, BooleanSupplier wanted) {
+        Map<String, String> reported = problems;
         return () -> {
             try {
                 work.run();
+                reported.remove(name);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } catch (Exception e) {
@@ -598,7 +638,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                     return;
                 }
                 LOG.error("Site {}: {} failed", config.site().word(), name, e);
-                problem = name + ": " + e.getMessage();
+                reported.put(name, ErrorText.of(e));
                 if (onFailure == OnFailure.FAIL_SWITCH) {
                     switchService.onFailed(switchService.currentCommand(), name, e);
                 }
@@ -633,9 +673,12 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     private void askPromise(String member, Epoch epoch) throws InterruptedException {
         while (!closed && isAttempting(epoch)) {
             try {
-                switchSteps.askPromise(member, config.self(), epoch);
-                post(new SiteEvent.PromiseDurable(member, epoch));
-                return;
+                Epoch saved = switchSteps.askPromise(member, config.self(), epoch);
+                if (saved.compareTo(epoch) >= 0) {
+                    post(new SiteEvent.PromiseDurable(member, epoch));
+                    return;
+                }
+                LOG.warn("Member {} has granted {}, but saved only {}", member, epoch, saved);
             } catch (RemoteException.Refused e) {
                 post(
                         new SiteEvent.PromiseRefused(
@@ -644,8 +687,8 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 return;
             } catch (RemoteException e) {
                 LOG.info("Member {} does not promise {} yet: {}", member, epoch, e.getMessage());
-                Thread.sleep(POLL_INTERVAL);
             }
+            Thread.sleep(POLL_INTERVAL);
         }
     }
 
@@ -740,6 +783,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     }
 
     private void reconcile(Epoch epoch) throws InterruptedException {
+        Map<String, String> reported = problems;
         while (!closed && state.role() == SiteRole.RECONCILING) {
             try {
                 switchSteps.reconcile(
@@ -748,7 +792,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 return;
             } catch (IOException | RuntimeException e) {
                 LOG.info("Reconciling continues: {}", e.getMessage());
-                problem = "reconcile: " + e.getMessage();
+                reported.put("reconcile", ErrorText.of(e));
                 Thread.sleep(POLL_INTERVAL);
             }
         }

@@ -156,8 +156,8 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     }
 
     @Override
-    public void askPromise(String member, String candidate, Epoch epoch) throws RemoteException {
-        peerMonitor.client(node(member)).promise(epoch, candidate);
+    public Epoch askPromise(String member, String candidate, Epoch epoch) throws RemoteException {
+        return peerMonitor.client(node(member)).promise(epoch, candidate).promise();
     }
 
     @Override

@@ -44,6 +44,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
  * A node's {@link SiteStateMachineDriver} and {@link SiteSwitchService} with everything around them in memory. What
@@ -81,6 +82,15 @@ public final class FakeSite
     volatile boolean lagBounded = true;
     volatile Consumer<JobRecord> checkpoint = _ -> {};
     volatile Runnable onForbid = () -> {};
+    volatile Optional<IOException> diskError = Optional.empty();
+    volatile boolean replicationFails;
+
+    /** What another member answers when it is asked to promise an epoch. */
+    volatile UnaryOperator<Epoch> promiseOfOthers = asked -> asked;
+
+    /** Why the node must end. */
+    final List<String> fatal = new CopyOnWriteArrayList<>();
+
     volatile Runnable beforePromise = () -> {};
     volatile boolean witnessLost;
     volatile Optional<IOException> noLineage = Optional.empty();
@@ -121,7 +131,8 @@ public final class FakeSite
                         this,
                         this,
                         operations,
-                        new IdleBackoff(System::nanoTime, Timing.REAL));
+                        new IdleBackoff(System::nanoTime, Timing.REAL),
+                        fatal::add);
     }
 
     /** A site of one member in the two-node cluster of the worked example, with short times. */
@@ -302,13 +313,15 @@ public final class FakeSite
     public void persistPromise(Epoch epoch, String candidate)
             throws IOException, StaleEpochException {
         beforePromise.run();
+        failIfDiskDoes();
         guard.promise(epoch);
         did.add("promise " + epoch);
     }
 
     @Override
-    public void askPromise(String member, String candidate, Epoch epoch) throws RemoteException {
+    public Epoch askPromise(String member, String candidate, Epoch epoch) throws RemoteException {
         did.add("ask " + member + " for " + epoch);
+        return promiseOfOthers.apply(epoch);
     }
 
     @Override
@@ -333,8 +346,15 @@ public final class FakeSite
     }
 
     @Override
-    public void closeLineages(UUID but) {
+    public void closeLineages(UUID but) throws IOException {
+        failIfDiskDoes();
         did.add("close lineages");
+    }
+
+    private void failIfDiskDoes() throws IOException {
+        if (diskError.isPresent()) {
+            throw diskError.get();
+        }
     }
 
     @Override
@@ -387,6 +407,9 @@ public final class FakeSite
 
     @Override
     public void commitReplication(ReplicationState replication) {
+        if (replicationFails) {
+            throw new IllegalStateException("nobody leads");
+        }
         did.add("replication " + replication);
     }
 
