@@ -964,7 +964,9 @@ class CommandTest {
                 100,
                 101,
                 4,
-                5);
+                5,
+                null,
+                null);
     }
 
     private static ReconcileView.Setting setting(UUID id, String name, String kind, long version) {

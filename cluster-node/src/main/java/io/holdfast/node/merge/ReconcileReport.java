@@ -6,6 +6,8 @@ import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.jobs.LateBackup;
+import io.holdfast.node.jobs.LateBackupAdvice;
+import io.holdfast.node.jobs.LateBackupHolds;
 import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.node.view.ReturnedSiteViews;
 import io.holdfast.replication.ship.ShipStatus;
@@ -21,6 +23,7 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Resource;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -56,6 +59,7 @@ public final class ReconcileReport {
                         .map(DivergentJob::job)
                         .filter(id -> !aborted.contains(id))
                         .toList();
+        List<LateBackup> late = LateBackupHolds.unreleased(state);
         return new ReconcileView(
                 stage,
                 failover.epoch().site().peer().word(),
@@ -96,8 +100,26 @@ public final class ReconcileReport {
                 Stream.concat(
                                 report.stream()
                                         .flatMap(r -> MergePlan.notes(state, r.lineage()).stream()),
-                                LateBackup.all(state).map(LateBackup::warning))
-                        .toList());
+                                LateBackupAdvice.of(state, late).stream()
+                                        .map(LateBackupAdvice::text))
+                        .toList(),
+                lateViews(state, late));
+    }
+
+    private static List<ReconcileView.Late> lateViews(ClusterState state, List<LateBackup> all) {
+        Set<UUID> holds = LateBackupHolds.holdIds(state);
+        return all.stream()
+                .map(late ->
+                        new ReconcileView.Late(
+                                late.piece(),
+                                late.client(),
+                                ApiViewFactory.clientName(state, late.client()),
+                                late.machine().word(),
+                                late.clientSources(),
+                                Moment.of(late.fromMicros()),
+                                Moment.of(late.untilMicros()),
+                                holds.contains(late.hold()) ? late.hold() : null))
+                .toList();
     }
 
     private static ReconcileView.Merged mergedBackupView(

@@ -12,6 +12,7 @@ import io.holdfast.node.grouprestore.GroupRestorer;
 import io.holdfast.node.health.MethodHealthChecks;
 import io.holdfast.node.history.HistoryWriter;
 import io.holdfast.node.jobs.BackupResumer;
+import io.holdfast.node.jobs.LateBackupHolds;
 import io.holdfast.node.plans.PlanContext;
 import io.holdfast.node.plans.PlanRunner;
 import io.holdfast.node.plans.WarmFollower;
@@ -298,6 +299,10 @@ final class ServiceWiring {
                                 "domain-moves",
                                 ofSeconds(1),
                                 () -> PendingDomainMoves.release(stateStore)),
+                        LeaderTask.of(
+                                "late-backups",
+                                ofSeconds(1),
+                                () -> LateBackupHolds.placeHolds(stateStore)),
                         LeaderTask.of("garbage", ofSeconds(1), site.gc::runOnce),
                         new LeaderTask("pools", ofSeconds(1), ofSeconds(5), pools),
                         LeaderTask.of("successors", ofMillis(500), successors),

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param chunksMissing the same in chunks
  * @param chunksMoved the same in chunks
  * @param notes what was merged automatically, and what that leaves to do, a sentence each; absent before release 0.4
+ * @param late what came back and production lacks, until it is released; absent before release 0.5
  */
 public record ReconcileView(
         String state,
@@ -44,7 +45,8 @@ public record ReconcileView(
         long bytesMoved,
         long chunksMissing,
         long chunksMoved,
-        @Nullable List<String> notes) {
+        @Nullable List<String> notes,
+        @Nullable List<Late> late) {
     public ReconcileView {
         handedOver = List.copyOf(handedOver);
         merged = List.copyOf(merged);
@@ -52,46 +54,17 @@ public record ReconcileView(
         settings = List.copyOf(settings);
         corrupt = List.copyOf(corrupt);
         notes = notes == null ? null : List.copyOf(notes);
-    }
-
-    public ReconcileView(
-            String state,
-            @Nullable String site,
-            @Nullable UUID forkLineage,
-            long forkIndex,
-            List<String> handedOver,
-            List<Merged> merged,
-            List<UUID> aborted,
-            List<Setting> settings,
-            List<Corrupt> corrupt,
-            boolean needsSignature,
-            @Nullable Signature signature,
-            long bytesMissing,
-            long bytesMoved,
-            long chunksMissing,
-            long chunksMoved) {
-        this(
-                state,
-                site,
-                forkLineage,
-                forkIndex,
-                handedOver,
-                merged,
-                aborted,
-                settings,
-                corrupt,
-                needsSignature,
-                signature,
-                bytesMissing,
-                bytesMoved,
-                chunksMissing,
-                chunksMoved,
-                null);
+        late = late == null ? null : List.copyOf(late);
     }
 
     /** The {@link #notes}, or none. */
     public List<String> allNotes() {
         return notes == null ? List.of() : notes;
+    }
+
+    /** The {@link #late} backups, or none. */
+    public List<Late> allLate() {
+        return late == null ? List.of() : late;
     }
 
     /**
@@ -116,7 +89,7 @@ public record ReconcileView(
     public static final ReconcileView NONE =
             new ReconcileView(
                     "NONE", null, null, 0, List.of(), List.of(), List.of(), List.of(), List.of(),
-                    false, null, 0, 0, 0, 0);
+                    false, null, 0, 0, 0, 0, null, null);
 
     /** A backup that only the returned site had, now merged into the catalog. */
     public record Merged(
@@ -128,6 +101,29 @@ public record ReconcileView(
             Moment backupTime,
             long sizeBytes,
             Protection protection) {}
+
+    /**
+     * A backup that came back after the client's other machine had entered service without it.
+     *
+     * @param machine the site of the machine that it is of
+     * @param sources those that production lacks
+     * @param from up to when production has that machine's data
+     * @param until up to when the backup has it
+     * @param hold absent until the leader has placed it
+     */
+    public record Late(
+            UUID piece,
+            UUID client,
+            String clientName,
+            String machine,
+            List<String> sources,
+            Moment from,
+            Moment until,
+            @Nullable UUID hold) {
+        public Late {
+            sources = List.copyOf(sources);
+        }
+    }
 
     /**
      * A resource that the returned site changed after the sites diverged.

@@ -96,7 +96,9 @@ class DrillReportTest {
                         0,
                         0,
                         0,
-                        0));
+                        0,
+                        null,
+                        null));
         report.addRewrittenIdentifier(
                 new IdentifierView(
                         "127.10.11.22:3456?READ?/data",

@@ -27,6 +27,7 @@ import picocli.CommandLine.Parameters;
         subcommands = {
             ReconcileCommand.Apply.class,
             ReconcileKeysCommand.class,
+            ReconcileReleaseCommand.class,
             ReconcileCommand.Sign.class
         },
         footer = {

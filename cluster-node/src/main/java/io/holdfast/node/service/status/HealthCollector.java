@@ -14,6 +14,7 @@ import io.holdfast.node.health.GroupRestoreHealthChecks;
 import io.holdfast.node.health.GuestHealthChecks;
 import io.holdfast.node.health.HealthChecks;
 import io.holdfast.node.health.HealthChecks.Fact;
+import io.holdfast.node.health.LateBackupHealthChecks;
 import io.holdfast.node.health.MachineHealthChecks;
 import io.holdfast.node.health.PlanHealthChecks;
 import io.holdfast.node.health.PoolHealthChecks;
@@ -139,6 +140,7 @@ public final class HealthCollector {
         PlanHealthChecks.facts(queries, now).forEach(facts::add);
         facts.addAll(BackupMarkHealthChecks.facts(queries));
         facts.addAll(MachineHealthChecks.facts(queries));
+        facts.addAll(LateBackupHealthChecks.facts(state));
         facts.addAll(GuestHealthChecks.facts(queries));
         Supplier<Set<String>> devices = Suppliers.memoize(() -> deviceSubjects(queries));
         raised.forEach(a ->

@@ -11,6 +11,7 @@ import io.holdfast.node.api.ExpiryView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.RetentionView;
+import io.holdfast.node.jobs.LateBackupHolds;
 import io.holdfast.node.state.CatalogResponses;
 import io.holdfast.node.state.ClientNames;
 import io.holdfast.node.state.NodeRpcClients;
@@ -162,6 +163,9 @@ public final class RetentionService {
         List<SiteRetentionPlan.Piece> pieces = new ArrayList<>();
         Map<UUID, StateQueries.SiteRetention> policies = new HashMap<>();
         Set<UUID> lost = queries.state().lostPieces();
+        // A backup that has just come back may not have its hold yet.
+        Set<UUID> late = new HashSet<>();
+        LateBackupHolds.unreleased(queries.state()).forEach(backup -> late.add(backup.piece()));
         RetentionGrouping grouping =
                 new RetentionGrouping(
                         queries, catalogued.stream().map(piece -> piece.row().record()).toList());
@@ -178,7 +182,10 @@ public final class RetentionService {
                             keeping.local(),
                             keeping.dr(),
                             keeping.drMayExpireFirst(),
-                            queries.state().holdOn(record.piece(), record.client()).isPresent(),
+                            late.contains(record.piece())
+                                    || queries.state()
+                                            .holdOn(record.piece(), record.client())
+                                            .isPresent(),
                             StateQueries.jobIdOf(record).filter(lost::contains).isEmpty(),
                             StateQueries.jobIdOf(record)
                                     .filter(id -> isProtected(queries, id))

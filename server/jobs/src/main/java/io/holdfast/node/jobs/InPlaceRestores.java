@@ -17,7 +17,6 @@ import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
-import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.util.ArrayList;
@@ -96,17 +95,17 @@ public final class InPlaceRestores {
         return new Job(restore.id(), Optional.empty(), List.of(new Job.Pair(input, pair.output())));
     }
 
-    /** The backup whose changes a restore replaces with those of the other machine. */
-    static Optional<LateBackup> overwrittenBackup(ClusterState state, JobRecord restore) {
-        return LateBackup.of(state, restore.client())
+    /** The late backups whose changes a restore replaces with those of the other machine, newest first. */
+    static List<LateBackup> overwrittenBackups(ClusterState state, JobRecord restore) {
+        Optional<UUID> restored = JobPlanner.pieceOf(restore.job());
+        return LateBackupHolds.unreleased(state, restore.client()).stream()
                 .filter(late ->
-                        BackupFacts.of(late.row()).machine().orElse(Site.LOCAL)
-                                == JobMachine.siteOf(restore, StateQueries.of(state)))
+                        late.machine() == JobMachine.siteOf(restore, StateQueries.of(state)))
                 .filter(late ->
-                        late.sources().stream().anyMatch(source -> replacesPartOf(restore, source)))
-                .findFirst()
-                .filter(late ->
-                        !JobPlanner.pieceOf(restore.job()).equals(Optional.of(late.row().piece())));
+                        late.clientSources().stream()
+                                .anyMatch(source -> replacesPartOf(restore, source)))
+                .takeWhile(late -> !restored.equals(Optional.of(late.piece())))
+                .toList();
     }
 
     private static boolean replacesPartOf(JobRecord restore, String source) {
@@ -256,7 +255,7 @@ public final class InPlaceRestores {
                 .distinct();
     }
 
-    private static long endMicros(BackupFacts backup) {
+    static long endMicros(BackupFacts backup) {
         return Math.max(
                 backup.timeMicros(), Moment.at(WalSource.coveredUntil(backup.fields())).micros());
     }

@@ -2,83 +2,133 @@ package io.holdfast.node.jobs;
 
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
-import io.holdfast.node.api.Moment;
 import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.EpochRecord;
 import io.holdfast.replication.state.JobRecord;
-import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.WalSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * A backup that came back from a lost site after the client's other machine had entered service without it. A restore at
- * failback would overwrite its changes. Pure.
+ * A backup, or shipped WAL, that came back from a lost site although the client's other machine had entered service without it. So
+ * production lacks its changes. Pure.
  *
- * @param sources the sources for which the backup's machine has not been in service since
+ * @param machine the site of the machine that it is of
+ * @param sources those of its sources that production lacks
+ * @param fromMicros up to when production has this machine's data
+ * @param untilMicros up to when the backup has it
  */
-public record LateBackup(CatalogRecord row, List<String> sources) {
-    /** Returns the newest late backup of each client. */
-    public static Stream<LateBackup> all(ClusterState state) {
-        return state.divergenceReports().isEmpty()
-                ? Stream.empty()
-                : StateQueries.of(state).clients().stream()
-                        .filter(client -> client.view().drAddress().isPresent())
-                        .flatMap(client -> of(state, client.id()).limit(1));
+public record LateBackup(
+        UUID piece,
+        UUID client,
+        Site machine,
+        List<String> sources,
+        long fromMicros,
+        long untilMicros) {
+    public LateBackup {
+        sources = List.copyOf(sources);
     }
 
-    /** Returns a client's late backups, newest first. Excludes WAL backups, which count as recovered after any interruption. */
-    public static Stream<LateBackup> of(ClusterState state, UUID client) {
+    /** Finds a client's late backups among its jobs, until their machine serves again. {@link LateBackupHolds} remembers them longer. */
+    static Stream<LateBackup> find(ClusterState state, UUID client) {
         return state.jobsOf(client).stream()
-                .filter(job -> job.recovered() && job.isLiveBackup() && job.expiredMicros() == 0)
-                .flatMap(job ->
-                        job.row().stream()
-                                .map(row ->
-                                        new LateBackup(
-                                                row,
-                                                missedSources(state, job, BackupFacts.of(row)))))
-                .filter(late -> !late.sources().isEmpty());
+                .filter(job -> hasSourceData(job) && !job.isExpired())
+                .filter(job -> (job.recovered() || job.isProtected()) && wasAtLostSite(state, job))
+                .flatMap(job -> of(state, job).stream());
     }
 
-    private static List<String> missedSources(
-            ClusterState state, JobRecord job, BackupFacts backup) {
-        if (state.divergenceReports().stream()
-                .noneMatch(report -> report.epoch().compareTo(job.epoch()) >= 0)) {
-            return List.of();
+    private static boolean hasSourceData(JobRecord job) {
+        return (job.isLiveBackup() || job.isLogShipping()) && job.row().isPresent();
+    }
+
+    /** Whether a failover went ahead without the job's backup: the other site knew nothing of it, or lacked its data. */
+    private static boolean wasAtLostSite(ClusterState state, JobRecord job) {
+        if (job.recovered()) {
+            // Without a return, it was adopted from the active site's own store.
+            return state.divergenceReports().stream()
+                    .anyMatch(report -> report.epoch().compareTo(job.epoch()) >= 0);
         }
+        return state.epochs().stream()
+                .filter(epoch -> epoch.change().kind().isFailover())
+                .filter(epoch -> epoch.change().epoch().compareTo(job.epoch()) > 0)
+                .anyMatch(
+                        epoch -> !job.isProtected() || job.protectedMicros() > epoch.timeMicros());
+    }
+
+    private static Optional<LateBackup> of(ClusterState state, JobRecord job) {
+        BackupFacts backup = BackupFacts.of(job.row().orElseThrow());
         MachinesInService machines = MachinesInService.of(state, job.client());
         Site machine = backup.machine().orElse(Site.LOCAL);
-        return machines.unconfirmedSources(backup.sources(), machine, Long.MAX_VALUE).stream()
-                .filter(source ->
-                        machines.lastChange(source, Long.MAX_VALUE)
-                                .map(entry -> entry.knownMicros() < backup.timeMicros())
-                                .orElse(true))
-                .toList();
+        long until = InPlaceRestores.endMicros(backup);
+        List<String> missed =
+                machines.unconfirmedSources(backup.sources(), machine, Long.MAX_VALUE).stream()
+                        .filter(source -> !machines.isReplicated(source))
+                        .filter(source -> knownMicros(machines, source) < until)
+                        .toList();
+        if (missed.isEmpty()) {
+            return Optional.empty();
+        }
+        long known =
+                missed.stream()
+                        .mapToLong(source -> knownMicros(machines, source))
+                        .min()
+                        .orElseThrow();
+        long from = known != 0 ? known : Math.min(until, startMicros(state, job));
+        return Optional.of(
+                new LateBackup(
+                        job.row().orElseThrow().piece(),
+                        job.client(),
+                        machine,
+                        missed,
+                        from,
+                        until));
+    }
+
+    private static long knownMicros(MachinesInService machines, String source) {
+        return machines.lastChange(source, Long.MAX_VALUE)
+                .map(MachinesInService.Change::knownMicros)
+                .orElse(0L);
+    }
+
+    /** When the job's site became active. */
+    private static long startMicros(ClusterState state, JobRecord job) {
+        return state.epochs().stream()
+                .filter(epoch -> epoch.change().epoch().equals(job.epoch()))
+                .mapToLong(EpochRecord::timeMicros)
+                .findFirst()
+                .orElse(job.openedMicros());
     }
 
     /**
-     * Returns the time of a machine's newest backup of a source that was available at {@code atMicros}; 0 if there was none. A
-     * newer backup that is recovered afterwards is late.
+     * Returns up to when the backups that were available at {@code atMicros} have a machine's data of a source; 0 if there were none.
+     * Newer data that comes back afterwards is late.
      */
     public static long newestAvailableMicros(
             ClusterState state, UUID client, Site machine, String source, long atMicros) {
         long newest = 0;
         for (JobRecord job : state.jobsOf(client)) {
-            // The arrival of a recovered backup is not recorded, but it precedes its protection.
-            long arrival = job.recovered() ? job.protectedMicros() : job.endedMicros();
-            if (!job.isLiveBackup() || job.row().isEmpty() || arrival == 0 || arrival >= atMicros) {
+            if (!hasSourceData(job)) {
                 continue;
             }
-            BackupFacts backup = BackupFactsReader.of(state, job.row().get());
+            // The arrival from a lost site is not recorded, but it precedes the protection.
+            boolean cameBack = wasAtLostSite(state, job);
+            long arrival = cameBack ? job.protectedMicros() : job.endedMicros();
+            if (arrival == 0 || arrival >= atMicros) {
+                continue;
+            }
+            BackupFacts backup = BackupFactsReader.of(state, job.row().orElseThrow());
             if (backup.machine().orElse(Site.LOCAL) == machine
-                    && (job.recovered()
+                    && (cameBack || backup.isLog()
                             ? overlaps(backup.sources(), source)
                             : supersedes(backup, source))) {
-                newest = Math.max(newest, backup.timeMicros());
+                newest = Math.max(newest, InPlaceRestores.endMicros(backup));
             }
         }
         return newest;
@@ -92,12 +142,26 @@ public record LateBackup(CatalogRecord row, List<String> sources) {
     }
 
     private static boolean overlaps(List<String> sources, String source) {
-        return sources.stream().anyMatch(other -> ClientResource.overlap(other, source));
+        return sources.stream()
+                .anyMatch(other -> ClientResource.overlap(serverOf(other), serverOf(source)));
     }
 
-    /** The warning for reports and restores. */
-    public String warning() {
-        return "Backup %s of client %s, of %s, came back after the other machine had entered service without it, so later backups may lack its changes. To get them: holdfast restore %1$s --target FOLDER"
-                .formatted(row.piece(), row.clientName(), Moment.of(row.backupTimeMicros()).iso());
+    /** Whether production lacks data of this source, or of a part of it. */
+    public boolean overlaps(String source) {
+        return overlaps(sources, source);
+    }
+
+    /** The {@link #sources} as the client's settings name them, where WAL counts as its server. */
+    public List<String> clientSources() {
+        return sources.stream().map(LateBackup::serverOf).toList();
+    }
+
+    static String serverOf(String source) {
+        return WalSource.isWal(source) ? WalSource.baseOf(source) : source;
+    }
+
+    /** The id of its hold, which follows from the backup so that placing it can be repeated. */
+    public UUID hold() {
+        return StateQueries.idOf("hold on late backup " + piece);
     }
 }

@@ -43,10 +43,11 @@ record RestoreWarnings(RaftClusterStateStore stateStore, NodeRpcClients rpcClien
             // That warning has named the missing folders.
             without = without.stream().filter(Source::isNamed).toList();
         }
-        Optional<LateBackup> overwritten =
-                InPlaceRestores.overwrittenBackup(stateStore.state(), job);
-        if (overwritten.isPresent()) {
-            outcome = withWarning(outcome, 1, overwritten.get().warning());
+        for (LateBackupAdvice late :
+                LateBackupAdvice.of(
+                        stateStore.state(),
+                        InPlaceRestores.overwrittenBackups(stateStore.state(), job))) {
+            outcome = withWarning(outcome, 1, late.text());
         }
         return without.isEmpty()
                 ? outcome

@@ -299,6 +299,7 @@ public final class PlanRunner implements Runnable {
             return known.get().run();
         }
         PlanRun run = RunPlanner.plan(queries, request, by, context.now());
+        LateBackupGuard.check(queries.state(), run, context.isWalUnlisted());
         requireBackupsBeforeStop(context, run);
         List<RunStore.Stored> rivals =
                 RunStore.all(queries.state()).stream()

@@ -1,8 +1,16 @@
 package io.holdfast.node.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.holdfast.catalog.CatalogRow;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.PlanApi;
+import io.holdfast.node.api.PlanRun;
+import io.holdfast.node.plans.LateBackupGuard;
+import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
@@ -11,17 +19,24 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.WalSource;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class LateBackupTest {
+    private static final String SERVER = "pgbase://main";
+
     private final TestCluster local = TestCluster.create();
     private final JobRecord replicated =
             local.markProtected(local.complete(local.backup(TestCluster.CRIT, 2)));
@@ -62,17 +77,194 @@ class LateBackupTest {
                 .markProtected(backup);
     }
 
-    @Test
-    void aBackupIsLateFromTheReturnUntilItsMachineServesAgain() {
+    private List<LateBackup> late() {
+        return LateBackupHolds.unreleased(dr.state());
+    }
+
+    private void placeHolds() {
+        LateBackupHolds.plan(dr.state()).forEach(dr::apply);
+    }
+
+    private void returnLate() {
         putIntoService();
-        dr.handOver("l1", local).apply(adoption);
-        assertThat(LateBackup.all(dr.state()))
-                .extracting(late -> late.row().piece())
-                .containsExactly(TestCluster.pieceId(1));
-        dr.markProtected(stranded);
+        dr.handOver("l1", local).apply(adoption).markProtected(stranded);
+    }
+
+    @Test
+    void aLateBackupIsHeldAndReportedEvenAfterItsMachineServesAgain() {
+        returnLate();
+        List<LateBackup> found = late();
+        assertThat(found).extracting(LateBackup::piece).containsExactly(TestCluster.pieceId(1));
+        assertThat(advice()).contains("not on hold yet");
+
+        placeHolds();
+        assertThat(LateBackupHolds.plan(dr.state())).isEmpty();
         dr.switchover(new Epoch(3, Site.LOCAL));
         putIntoService();
-        assertThat(LateBackup.all(dr.state())).isEmpty();
+        assertThat(LateBackupHolds.unreleased(dr.reread().state())).isEqualTo(found);
+        assertThat(dr.state().holdOn(TestCluster.pieceId(1), TestCluster.CRIT)).isPresent();
+        assertThat(advice())
+                .contains(
+                        "now on hold",
+                        "holdfast restore " + TestCluster.pieceId(1) + " --target FOLDER",
+                        "holdfast reconcile release crit");
+    }
+
+    private String advice() {
+        return LateBackupAdvice.of(dr.state(), late()).getFirst().text();
+    }
+
+    @Test
+    void aReleaseCountsAtOnceCanBeUndoneAndIsFinal() {
+        returnLate();
+        placeHolds();
+        UUID hold = late().getFirst().hold();
+        dr.apply(new StateCommand.EndLater(List.of(), Optional.of(hold), dr.now() * 2, "ada", ""));
+        assertThat(late()).isEmpty();
+        dr.apply(new StateCommand.TakeBack(List.of(hold), "ada", ""));
+        assertThat(late()).hasSize(1);
+
+        dr.apply(new StateCommand.HoldRelease(hold, "ada", ""));
+        placeHolds();
+        assertThat(late()).isEmpty();
+        assertThat(dr.state().holds()).isEmpty();
+
+        dr.expire(dr.job(stranded.id()));
+        placeHolds();
+        assertThat(dr.state().resources(Resource.Type.OWNER_NOTE, "late ")).isEmpty();
+    }
+
+    @Test
+    void oneWhoseJobDrKnewButWhoseDataCameLaterIsLate() {
+        TestCluster informed = local.failover(new Epoch(2, Site.DR));
+        JobRecord backup = informed.backup(TestCluster.CRIT, 9);
+        informed.apply(
+                MachineConfirmer.withJobMachineInService(
+                                informed.state(),
+                                backup,
+                                List.of("/data"),
+                                List.of(),
+                                informed.now())
+                        .toCommand());
+        assertThat(LateBackupHolds.unreleased(informed.state())).as("not back yet").isEmpty();
+
+        informed.markProtected(stranded);
+        assertThat(LateBackupHolds.unreleased(informed.state()))
+                .extracting(LateBackup::piece, LateBackup::fromMicros)
+                .containsExactly(tuple(TestCluster.pieceId(1), replicated.openedMicros()));
+    }
+
+    private JobRecord shipWal(long seconds) {
+        jobs++;
+        Job job =
+                JobPlanner.backup(
+                        local.lookup(),
+                        local.lookup().client("crit"),
+                        WalSource.of(SERVER),
+                        TestCluster.jobId(jobs),
+                        TestCluster.pieceId(jobs));
+        long start = TestCluster.START / TestCluster.SECOND;
+        return local.complete(
+                local.open(job, "backup", TestCluster.CRIT, WalSource.LEVEL),
+                1,
+                Map.of(WalSource.COVERS, start + "-" + (start + seconds)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"600, 0", "629, 1"})
+    void walIsLateIfItReachesBeyondWhatDrHad(long seconds, int late) {
+        dr.apply(new StateCommand.PieceRecovered(shipWal(600), TestCluster.LOCAL_LINEAGE));
+        confirm(backUp(dr, SERVER), List.of(SERVER));
+        dr.handOver("l1", local);
+        JobRecord returned = shipWal(seconds);
+        adopt(returned);
+
+        assertThat(late()).hasSize(late);
+        if (late > 0) {
+            assertThat(advice())
+                    .contains(
+                            "from 2023-11-14T22:23:20Z to 2023-11-14T22:23:49Z, in pgbase://main",
+                            returned.row().orElseThrow().piece() + ":pgbase://main",
+                            "--until latest");
+        }
+    }
+
+    @Test
+    void aSourceThatItsApplicationReplicatesLacksNothing() {
+        returnLate();
+        dr.apply(
+                MachinesInService.of(dr.state(), TestCluster.CRIT)
+                        .withReplicated(List.of("/data"), true)
+                        .toCommand());
+        assertThat(late()).isEmpty();
+    }
+
+    private void start(String source, Site machine, boolean test, boolean isWalUnlisted) {
+        var request =
+                new PlanApi.PlanStart(
+                        UUID.randomUUID(),
+                        "shop",
+                        test,
+                        test ? null : machine.word(),
+                        false,
+                        null,
+                        false,
+                        false,
+                        null,
+                        false);
+        var restore =
+                new PlanRun.Task(
+                        0,
+                        PlanRun.Kind.RESTORE,
+                        TestCluster.CRIT,
+                        "crit",
+                        machine.word(),
+                        source,
+                        0,
+                        false,
+                        0,
+                        PlanRun.Progress.NONE);
+        LateBackupGuard.check(
+                dr.state(),
+                new PlanRun(
+                        request,
+                        "ada",
+                        machine.word(),
+                        "2.dr",
+                        PlanRun.State.RUNNING,
+                        Moment.of(dr.now()),
+                        null,
+                        List.of(),
+                        List.of(restore)),
+                _ -> isWalUnlisted);
+    }
+
+    @Test
+    void onlyARunOverItsMachineAndSourceIsRefusedUntilTheRelease() {
+        returnLate();
+        assertThatThrownBy(() -> start("/data", Site.LOCAL, false, false))
+                .isInstanceOfSatisfying(
+                        ApiException.class,
+                        e -> {
+                            assertThat(e.kind()).isEqualTo(ApiException.Kind.REFUSED);
+                            assertThat(e.next()).endsWith("holdfast reconcile release crit");
+                        });
+        start("/data", Site.LOCAL, true, false);
+        start("/data", Site.DR, false, false);
+        start("/other", Site.LOCAL, false, false);
+
+        placeHolds();
+        dr.apply(new StateCommand.HoldRelease(late().getFirst().hold(), "ada", ""));
+        start("/data", Site.LOCAL, false, false);
+    }
+
+    @Test
+    void aMoveWaitsWhileTheReturnedWalIsBeingListed() {
+        confirm(backUp(dr, SERVER), List.of(SERVER));
+        assertThatThrownBy(() -> start(SERVER, Site.LOCAL, false, true))
+                .isInstanceOfSatisfying(
+                        ApiException.class,
+                        e -> assertThat(e.kind()).isEqualTo(ApiException.Kind.UNAVAILABLE));
     }
 
     private JobRecord restore(
@@ -113,7 +305,7 @@ class LateBackupTest {
         dr.handOver("l1", local);
         putIntoService();
         dr.apply(adoption).markProtected(stranded);
-        assertThat(LateBackup.all(dr.state())).hasSize(1);
+        assertThat(late()).hasSize(1);
     }
 
     @Test
@@ -121,14 +313,14 @@ class LateBackupTest {
         JobRecord restore = restore(replicated, null, null, "/data", Overwrite.CHANGED);
         dr.handOver("l1", local).apply(adoption).markProtected(stranded);
         finish(restore);
-        assertThat(LateBackup.all(dr.state())).hasSize(1);
+        assertThat(late()).hasSize(1);
     }
 
     @Test
     void oneThatWasRestoredOntoTheStandInIsNot() {
         dr.handOver("l1", local).apply(adoption);
         finish(restore(stranded, null, null, "/data", Overwrite.CHANGED));
-        assertThat(LateBackup.all(dr.state())).isEmpty();
+        assertThat(late()).isEmpty();
     }
 
     @ParameterizedTest
@@ -150,7 +342,7 @@ class LateBackupTest {
         dr.handOver("l1", local).apply(adoption).markProtected(stranded);
         dr.switchover(new Epoch(3, Site.LOCAL));
         JobRecord restore = restore(replicated, from, include, target, overwrite);
-        assertThat(InPlaceRestores.overwrittenBackup(dr.state(), restore).isPresent())
+        assertThat(!InPlaceRestores.overwrittenBackups(dr.state(), restore).isEmpty())
                 .isEqualTo(warned);
     }
 
@@ -158,7 +350,7 @@ class LateBackupTest {
     void oneThatArrivedBeforeTheStandInEnteredServiceIsNot() {
         dr.handOver("l1", local).apply(adoption).markProtected(stranded);
         putIntoService();
-        assertThat(LateBackup.all(dr.state())).isEmpty();
+        assertThat(late()).isEmpty();
     }
 
     @Test
@@ -174,9 +366,9 @@ class LateBackupTest {
         dr.handOver("l1", local);
         adopt(late);
 
-        assertThat(LateBackup.of(dr.state(), TestCluster.CRIT))
-                .extracting(LateBackup::row)
-                .containsExactly(late.row().orElseThrow());
+        assertThat(late())
+                .extracting(LateBackup::piece)
+                .containsExactly(late.row().orElseThrow().piece());
     }
 
     @Test
@@ -186,7 +378,7 @@ class LateBackupTest {
         confirm(restore, List.of("/data"));
         dr.end(restore, JobState.CANCELLED, "stands for a job that is forgotten");
 
-        assertThat(LateBackup.all(dr.state())).isEmpty();
+        assertThat(late()).isEmpty();
     }
 
     @ParameterizedTest
@@ -211,7 +403,7 @@ class LateBackupTest {
 
         JobRecord restore = restore(older, null, null, target, Overwrite.ALWAYS);
 
-        assertThat(InPlaceRestores.overwrittenBackup(dr.state(), restore).isPresent())
+        assertThat(!InPlaceRestores.overwrittenBackups(dr.state(), restore).isEmpty())
                 .isEqualTo(warned);
     }
 
@@ -235,13 +427,13 @@ class LateBackupTest {
         putIntoService();
         dr.handOver("l1", local).apply(adoption);
 
-        assertThat(LateBackup.all(dr.state())).hasSize(late);
+        assertThat(late()).hasSize(late);
     }
 
     @Test
     void oneThatWasAdoptedWithoutAReturnIsNot() {
         dr.apply(adoption);
         putIntoService();
-        assertThat(LateBackup.of(dr.state(), TestCluster.CRIT)).isEmpty();
+        assertThat(late()).isEmpty();
     }
 }
