@@ -50,7 +50,7 @@ public abstract sealed class CatalogException extends Exception {
         public NotFound(UUID database, UUID piece) {
             super(
                     "Catalog database " + database + " has no data piece " + piece,
-                    "List the pieces (holdfast pieces)");
+                    "List the backups (holdfast backups)");
         }
     }
 

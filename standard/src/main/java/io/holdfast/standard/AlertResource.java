@@ -148,10 +148,6 @@ public record AlertResource(
             to = List.copyOf(to);
         }
 
-        public Mail(List<String> to, String from, Endpoint smtp, Tls tls, Optional<String> user) {
-            this(to, from, smtp, tls, user, Optional.empty());
-        }
-
         /** Returns a copy whose only recipient is the given one. */
         public Mail onlyTo(String recipient) {
             return new Mail(List.of(recipient), from, smtp, tls, user, oauth);

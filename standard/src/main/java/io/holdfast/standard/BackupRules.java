@@ -82,7 +82,8 @@ public record BackupRules(
                     Optional.empty(),
                     RUN_LIMIT,
                     Optional.empty(),
-                    Optional.empty());
+                    Optional.empty(),
+                    false);
 
     public BackupRules {
         exclude = List.copyOf(exclude);
@@ -108,32 +109,6 @@ public record BackupRules(
             throw new FormatException(
                     "client bandwidth", bandwidth.get().toString(), "at least 1kB in a second");
         }
-    }
-
-    /** Creates rules that back up only the sources. */
-    public BackupRules(
-            List<String> exclude,
-            boolean oneFileSystem,
-            boolean excludeCaches,
-            Optional<Long> excludeLarger,
-            boolean snapshot,
-            Optional<String> runBefore,
-            Optional<String> runAfter,
-            Duration runLimit,
-            Optional<Long> bandwidth,
-            Optional<Long> quota) {
-        this(
-                exclude,
-                oneFileSystem,
-                excludeCaches,
-                excludeLarger,
-                snapshot,
-                runBefore,
-                runAfter,
-                runLimit,
-                bandwidth,
-                quota,
-                false);
     }
 
     /** Throws a {@link FormatException} unless {@code name} is a bare file name, without path or arguments. */

@@ -22,11 +22,6 @@ public record BucketLocation(String bucket, String prefix, String account) {
     private static final Pattern BUCKET = Pattern.compile("[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
     private static final Pattern SEGMENT_PATTERN = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]*");
 
-    /** Creates an S3 location. */
-    public BucketLocation(String bucket, String prefix) {
-        this(bucket, prefix, "");
-    }
-
     public BucketLocation {
         if (!account.isEmpty() && !account.matches("[a-z0-9]{3,24}")) {
             throw new FormatException(

@@ -54,9 +54,7 @@ public final class ByteSize {
             if (!fractionOfByte
                     && value.compareTo(MAX_BYTES) <= 0
                     && value.longValue() >= unitsPerByte) {
-                long bytes = value.longValue() / unitsPerByte;
-                // Release 0.2 reads at most 12 digits.
-                return of(bytes).matches("[0-9]{13,}") ? bytes / 1000 * 1000 : bytes;
+                return value.longValue() / unitsPerByte;
             }
         }
         throw new FormatException(

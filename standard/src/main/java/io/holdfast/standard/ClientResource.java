@@ -56,7 +56,8 @@ public record ClientResource(
     /** The fields added in release 0.3, which 0.2 nodes do not know. */
     public static final List<String> SINCE_0_3 = List.of("roaming", "awayLimit", "shipWal");
 
-    private static final Duration DEFAULT_AWAY_LIMIT = Duration.ofDays(7);
+    /** How long a roaming client may be away before it is reported, unless it says otherwise. */
+    public static final Duration DEFAULT_AWAY_LIMIT = Duration.ofDays(7);
 
     /** The only source of a device: its tag and its settings. */
     public static final String SETTINGS = "settings://TAG";
@@ -149,112 +150,6 @@ public record ClientResource(
                     name,
                     "a stand-in (--dr-address) and sources other than settings, or no --warm");
         }
-    }
-
-    /** Creates a client whose stand-in is not warm. */
-    public ClientResource(
-            String name,
-            Endpoint address,
-            Optional<Endpoint> drAddress,
-            List<String> sources,
-            boolean critical,
-            String owner,
-            String domainKey,
-            String group,
-            Optional<String> catalog,
-            boolean retired,
-            BackupRules rules,
-            Optional<String> tag,
-            boolean roaming,
-            Duration awayLimit,
-            boolean shipWal) {
-        this(
-                name, address, drAddress, sources, critical, owner, domainKey, group, catalog,
-                retired, rules, tag, roaming, awayLimit, shipWal, false);
-    }
-
-    /** Creates a client that is not roaming and does not ship WAL. */
-    public ClientResource(
-            String name,
-            Endpoint address,
-            Optional<Endpoint> drAddress,
-            List<String> sources,
-            boolean critical,
-            String owner,
-            String domainKey,
-            String group,
-            Optional<String> catalog,
-            boolean retired,
-            BackupRules rules,
-            Optional<String> tag) {
-        this(
-                name,
-                address,
-                drAddress,
-                sources,
-                critical,
-                owner,
-                domainKey,
-                group,
-                catalog,
-                retired,
-                rules,
-                tag,
-                false,
-                DEFAULT_AWAY_LIMIT,
-                false);
-    }
-
-    public ClientResource(
-            String name,
-            Endpoint address,
-            Optional<Endpoint> drAddress,
-            List<String> sources,
-            boolean critical,
-            String owner,
-            String domainKey,
-            String group,
-            Optional<String> catalog,
-            boolean retired,
-            BackupRules rules) {
-        this(
-                name,
-                address,
-                drAddress,
-                sources,
-                critical,
-                owner,
-                domainKey,
-                group,
-                catalog,
-                retired,
-                rules,
-                Optional.empty());
-    }
-
-    /** Creates an active client with a single source and default rules. */
-    public ClientResource(
-            String name,
-            Endpoint address,
-            Optional<Endpoint> drAddress,
-            String sourcePath,
-            boolean critical,
-            String owner,
-            String domainKey,
-            String group,
-            Optional<String> catalog) {
-        this(
-                name,
-                address,
-                drAddress,
-                List.of(sourcePath),
-                critical,
-                owner,
-                domainKey,
-                group,
-                catalog,
-                false,
-                BackupRules.NONE);
     }
 
     private static String canonical(String source) {

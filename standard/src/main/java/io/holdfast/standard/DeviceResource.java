@@ -40,19 +40,9 @@ public record DeviceResource(
     private static final String NEVER = "never";
     private static final Duration MIN_REBUILD_DELAY = Duration.ofSeconds(10);
 
-    public DeviceResource(
-            String name,
-            String ip,
-            Endpoint storage,
-            String location,
-            List<String> storages,
-            long moveRate) {
-        this(name, ip, storage, location, storages, moveRate, Optional.of(REBUILD_AFTER));
-    }
-
     /** A device without a pool. */
     public DeviceResource(String name, String ip, Endpoint storage, String location) {
-        this(name, ip, storage, location, List.of(), MOVE_RATE);
+        this(name, ip, storage, location, List.of(), MOVE_RATE, Optional.of(REBUILD_AFTER));
     }
 
     public DeviceResource {

@@ -35,13 +35,8 @@ public record GroupResource(
         BackupRules.requirePatterns("group exclude", exclude);
     }
 
-    public GroupResource(
-            String name, String schedule, String policy, String device, boolean standInsOnly) {
-        this(name, schedule, policy, device, standInsOnly, List.of());
-    }
-
     public GroupResource(String name, String schedule, String policy, String device) {
-        this(name, schedule, policy, device, false);
+        this(name, schedule, policy, device, false, List.of());
     }
 
     public static GroupResource of(Resource resource) {

@@ -20,10 +20,6 @@ public record OperatorResource(String name, String until, String enrolledBy, Rig
         ResourceInfo.requireText("who enrolled an operator", enrolledBy);
     }
 
-    public OperatorResource(String name, String until, String enrolledBy) {
-        this(name, until, enrolledBy, Rights.ADMINISTRATOR);
-    }
-
     public static OperatorResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.OPERATOR);
         return new OperatorResource(

@@ -162,62 +162,19 @@ public record PolicyResource(
         }
     }
 
-    public PolicyResource(
-            String name,
-            Retention retention,
-            Optional<Retention> retentionDr,
-            boolean drMayExpireFirst,
-            GreenAt greenAt,
-            Duration lock,
-            Optional<Duration> rpo,
-            Optional<Duration> rto,
-            int maxShrink,
-            Optional<Long> quota) {
+    public PolicyResource(String name, Retention retention, GreenAt greenAt) {
         this(
                 name,
                 retention,
-                retentionDr,
-                drMayExpireFirst,
+                Optional.empty(),
+                false,
                 greenAt,
-                lock,
-                rpo,
-                rto,
-                maxShrink,
-                quota,
-                false);
-    }
-
-    public PolicyResource(
-            String name,
-            Retention retention,
-            Optional<Retention> retentionDr,
-            boolean drMayExpireFirst,
-            GreenAt greenAt,
-            Duration lock) {
-        this(
-                name,
-                retention,
-                retentionDr,
-                drMayExpireFirst,
-                greenAt,
-                lock,
+                Duration.ZERO,
                 Optional.empty(),
                 Optional.empty(),
                 USUAL_SHRINK,
-                Optional.empty());
-    }
-
-    public PolicyResource(
-            String name,
-            Retention retention,
-            Optional<Retention> retentionDr,
-            boolean drMayExpireFirst,
-            GreenAt greenAt) {
-        this(name, retention, retentionDr, drMayExpireFirst, greenAt, Duration.ZERO);
-    }
-
-    public PolicyResource(String name, Retention retention, GreenAt greenAt) {
-        this(name, retention, Optional.empty(), false, greenAt);
+                Optional.empty(),
+                false);
     }
 
     /**

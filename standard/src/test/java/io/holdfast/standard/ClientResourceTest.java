@@ -22,7 +22,12 @@ class ClientResourceTest {
                 "daily",
                 Optional.empty(),
                 false,
-                BackupRules.NONE);
+                BackupRules.NONE,
+                Optional.empty(),
+                false,
+                ClientResource.DEFAULT_AWAY_LIMIT,
+                false,
+                false);
     }
 
     @Test

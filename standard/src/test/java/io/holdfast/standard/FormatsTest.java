@@ -151,12 +151,19 @@ class FormatsTest {
                                 "crit",
                                 Endpoint.parse("10.10.11.22:3456"),
                                 Optional.of(Endpoint.parse("10.50.4.22:3456")),
-                                "/home",
+                                List.of("/home"),
                                 true,
                                 "acme",
                                 "key",
                                 "nightly",
-                                Optional.of("main"))
+                                Optional.of("main"),
+                                false,
+                                BackupRules.NONE,
+                                Optional.empty(),
+                                false,
+                                ClientResource.DEFAULT_AWAY_LIMIT,
+                                false,
+                                false)
                         .toResource(ID, "North Africa", Map.of("rack", "7")),
                 ResourceInfo.newResource(ID, Resource.Type.ALERT, "ops", Map.of("via", "slack")),
                 new GroupResource("nightly", "night", "month", "dd1").toResource(ID),
@@ -180,7 +187,13 @@ class FormatsTest {
                                 Retention.parse("last 3"),
                                 Optional.of(Retention.parse("P30D, last 9")),
                                 true,
-                                PolicyResource.GreenAt.LOCAL)
+                                PolicyResource.GreenAt.LOCAL,
+                                Duration.ZERO,
+                                Optional.empty(),
+                                Optional.empty(),
+                                PolicyResource.USUAL_SHRINK,
+                                Optional.empty(),
+                                false)
                         .toResource(ID),
                 new CatalogResource("main", Endpoint.parse("10.10.11.44:9873"), true)
                         .toResource(ID),
@@ -191,7 +204,8 @@ class FormatsTest {
                         .toResource(ID),
                 new RehearsalResource("2026-11-22T03:00:00Z d1", "GAPS", "{\"a\":1}", "A\npage\n")
                         .toResource(ID),
-                new OperatorResource("ada", "2028-12-17T19:00:00Z", "bob").toResource(ID),
+                new OperatorResource("ada", "2028-12-17T19:00:00Z", "bob", Rights.ADMINISTRATOR)
+                        .toResource(ID),
                 new RevocationResource("node/l1 2026-12-17T19:00:00Z", "signed", "ada", "stolen")
                         .toResource(ID));
     }

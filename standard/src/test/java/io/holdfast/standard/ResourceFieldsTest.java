@@ -39,7 +39,13 @@ class ResourceFieldsTest {
                                             Optional.of("thaw"),
                                             java.time.Duration.ofMinutes(5),
                                             Optional.of(1000L),
-                                            Optional.of(1_000_000L)))
+                                            Optional.of(1_000_000L),
+                                            false),
+                                    Optional.empty(),
+                                    false,
+                                    ClientResource.DEFAULT_AWAY_LIMIT,
+                                    false,
+                                    false)
                             .toResource(ID),
                     new GroupResource("daily", "nightly", "month", "disk").toResource(ID),
                     new DeviceResource("disk", "10.10.11.45", Endpoint.parse("10.10.11.44:1"), "/m")
@@ -55,7 +61,13 @@ class ResourceFieldsTest {
                                     Retention.of(Duration.ofDays(30)),
                                     Optional.of(Retention.of(Duration.ofDays(9))),
                                     true,
-                                    PolicyResource.GreenAt.LOCAL)
+                                    PolicyResource.GreenAt.LOCAL,
+                                    Duration.ZERO,
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    PolicyResource.USUAL_SHRINK,
+                                    Optional.empty(),
+                                    false)
                             .toResource(ID),
                     new CatalogResource("main", Endpoint.parse("10.10.11.44:2"), true)
                             .toResource(ID),

@@ -26,7 +26,12 @@ class SourceTest {
                 "g",
                 Optional.empty(),
                 false,
-                BackupRules.NONE);
+                BackupRules.NONE,
+                Optional.empty(),
+                false,
+                ClientResource.DEFAULT_AWAY_LIMIT,
+                false,
+                false);
     }
 
     @Test

@@ -84,6 +84,10 @@ class TagRuleTest {
                 Optional.empty(),
                 false,
                 BackupRules.NONE,
-                Optional.ofNullable(tag));
+                Optional.ofNullable(tag),
+                false,
+                ClientResource.DEFAULT_AWAY_LIMIT,
+                false,
+                false);
     }
 }

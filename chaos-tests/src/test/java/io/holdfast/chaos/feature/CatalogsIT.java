@@ -119,7 +119,7 @@ class CatalogsIT {
         processes.kill(List.of("l2"));
         await(() ->
                 holdfast.status().members().stream().anyMatch(m -> m.leader() && m.reachable()));
-        CliDriver.Result listed = holdfast.execute("pieces");
+        CliDriver.Result listed = holdfast.execute("backups");
         assertThat(listed.exit()).as(listed.err()).isEqualTo(6);
         assertThat(listed.out()).contains(ofDb.toString());
         assertThat(listed.err()).contains("Catalog se at " + SE_HOST, "site dr");
@@ -179,7 +179,8 @@ class CatalogsIT {
                         .allMatch(m -> m.reachable() && m.appliedIndex() > 0));
         var _ = holdfast.switchover("local");
         await(() ->
-                holdfast.status().site().equals("local") && holdfast.execute("pieces").exit() == 0);
+                holdfast.status().site().equals("local")
+                        && holdfast.execute("backups").exit() == 0);
         assertThat(origins()).hasSize(6).containsEntry(atDr, "se");
     }
 

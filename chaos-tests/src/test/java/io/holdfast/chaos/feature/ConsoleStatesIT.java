@@ -9,6 +9,7 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Uuid7;
@@ -156,12 +157,19 @@ class ConsoleStatesIT extends ConsoleFixture {
                             name,
                             Endpoint.of("127.66.3.3", 3456),
                             Optional.empty(),
-                            "/srv",
+                            List.of("/srv"),
                             false,
                             name,
                             api.resources("domain-key").getFirst().name(),
                             ClusterFolderCreator.DEFAULT_GROUP,
-                            Optional.empty());
+                            Optional.empty(),
+                            false,
+                            BackupRules.NONE,
+                            Optional.empty(),
+                            false,
+                            ClientResource.DEFAULT_AWAY_LIMIT,
+                            false,
+                            false);
             UUID id = Uuid7.of(InstantSource.system().millis(), new Random(14));
             api.putResource(ResourceView.of(client.toResource(id), -1));
         }

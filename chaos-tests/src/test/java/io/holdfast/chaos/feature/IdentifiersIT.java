@@ -328,7 +328,7 @@ class IdentifiersIT {
         pg("postgres", "DROP DATABASE orders");
         assertThat(cluster.says(6, "backup", "crit"))
                 .contains("postgres://orders has failed", "no database orders");
-        assertThat(cluster.says(0, "pieces")).contains("postgres://orders (incomplete)");
+        assertThat(cluster.says(0, "backups")).contains("postgres://orders (incomplete)");
         CliDriver.Result restored = cluster.holdfast.execute("restore", "crit:postgres://orders");
         assertThat(restored.err()).contains("id " + good, "skipped");
         assertThat(pg("orders", "SELECT count(*) FROM t")).isEqualTo("10000");

@@ -252,7 +252,7 @@ class PortalTeamIT extends PortalFixture {
                         test + "/start",
                         "x=y",
                         lab + "/restore",
-                        "point=" + json("pieces").get(0).get("piece").asText())
+                        "point=" + json("backups").get(0).get("piece").asText())
                 .forEach((path, form) ->
                         assertThat(send(MAIN + path, cookie, form + "&" + csrf).status())
                                 .as(path)

@@ -179,11 +179,11 @@ class RunbooksIT {
             Result said = as("thief", harm);
             assertThat(said.exit()).as("%s", said).isZero();
         }
-        cluster.await(() -> cluster.holdfast.execute("pieces"), said -> said.exit() != 0);
+        cluster.await(() -> cluster.holdfast.execute("backups"), said -> said.exit() != 0);
 
         page("lost-laptop.md").follow();
 
-        assertThat(as("thief", "pieces").exit()).isNotZero();
+        assertThat(as("thief", "backups").exit()).isNotZero();
         // The comments at the end list the operators, whom the runbook replaces.
         assertThat(as("laptop", "export").out())
                 .startsWith(settings.split("(?<=# For reference only)")[0]);

@@ -40,7 +40,7 @@ class SitesIT {
             start(c, "dr", c.dr(4), "d1");
             c.backup();
             awaitSync(c, "local");
-            assertThat(c.says(0, "pieces")).contains("DR_PROTECTED").doesNotContain("UNPROTECTED");
+            assertThat(c.says(0, "backups")).contains("DR_PROTECTED").doesNotContain("UNPROTECTED");
 
             start(c, "witness", "127.87.3.9", "w1");
             c.await(
@@ -85,7 +85,7 @@ class SitesIT {
 
             TestCliDriver outdated = c.holdfast.restrictedTo("d1");
             assertThat(c.says(0, "site", "remove", "dr", "--yes")).contains("Saved. UNPROTECTED");
-            assertThat(c.says(0, "pieces")).doesNotContain("DR_PROTECTED");
+            assertThat(c.says(0, "backups")).doesNotContain("DR_PROTECTED");
             assertThat(outdated.execute("failover", "--force", "--yes").exit()).isEqualTo(3);
             c.processes.kill(List.of("l1", "d1"));
             c.launch.startServer("l1");

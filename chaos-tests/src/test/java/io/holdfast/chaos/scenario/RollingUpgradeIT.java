@@ -12,7 +12,6 @@ import io.holdfast.drill.tree.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.standard.Release;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -40,9 +39,6 @@ class RollingUpgradeIT {
 
     private static final int NEW_BYTES = 2_000_000;
 
-    /** The shipper of 0.2 draws its allowance of filler at random: about one in 17 is below 1 MB. */
-    private static final int TRIES_FOR_FILLER = 10;
-
     private final Path old = Path.of(oldRelease());
     private String oldVersion;
     private int twinBackups;
@@ -59,10 +55,6 @@ class RollingUpgradeIT {
         assertThat(Release.parse(oldVersion).orElseThrow())
                 .isGreaterThanOrEqualTo(Release.OLDEST_PEER)
                 .isLessThan(Release.CURRENT);
-    }
-
-    private boolean isFrom02() {
-        return oldVersion.equals("0.2");
     }
 
     private static String oldRelease() {
@@ -86,9 +78,6 @@ class RollingUpgradeIT {
             fixture.backend.start(List.of("d1"));
             fixture.allIsWell("local");
             assertCheck(fixture, "l1", NEW, oldVersion);
-            if (isFrom02()) {
-                assertFillerArrivesAndIsDropped(fixture);
-            }
 
             // A node that has just started replicates before its API answers.
             fixture.await(
@@ -119,13 +108,7 @@ class RollingUpgradeIT {
                 fixture.allIsWell("local");
             }
             assertCheck(fixture, "", NEW, NEW);
-            if (isFrom02()) {
-                assertNewestBackupIsBy(fixture, "files " + NEW);
-                assertThat(fixture.holdfast.execute("method", "show", "files").out())
-                        .contains("agent " + oldVersion);
-            } else {
-                assertNewestBackupIsBy(fixture, "files 9.0");
-            }
+            assertNewestBackupIsBy(fixture, "files 9.0");
             fixture.holdfast.runEchoed("method", "remove", "files", "--yes");
             fixture.holdfast.runEchoed("method", "push", ScenarioCluster.CLIENT);
             fixture.allIsWell("local");
@@ -136,7 +119,7 @@ class RollingUpgradeIT {
         }
     }
 
-    /** Members of 0.2 stay outside the grid until they are upgraded. Later releases share one grid at every step. */
+    /** Both releases share one grid at every step. */
     @Test
     void aPoolIsUpgradedOneMemberAtATime() throws Exception {
         try (ScenarioCluster fixture = ScenarioCluster.startWith(old, "p2-small")) {
@@ -170,13 +153,10 @@ class RollingUpgradeIT {
                                 s.members().stream()
                                         .anyMatch(m ->
                                                 m.node().equals(node) && NEW.equals(m.version())));
-                if (!isFrom02()) {
-                    awaitWholeGrid(fixture);
-                }
+                awaitWholeGrid(fixture);
                 assertPoolServes(fixture, backups);
             }
             assertThat(plan(fixture).path("next").asText()).isEmpty();
-            awaitWholeGrid(fixture);
 
             setMembers(fixture, fixture.holdfast, "l1", "l4");
             assertPoolServes(fixture, backups);
@@ -244,22 +224,6 @@ class RollingUpgradeIT {
         }
     }
 
-    /** Release 0.2 ships filler in the place of chunks that both sites have. Only the network shows it. */
-    private void assertFillerArrivesAndIsDropped(ScenarioCluster fixture) throws Exception {
-        for (int tries = 0; tries < TRIES_FOR_FILLER; tries++) {
-            backUpNewData(fixture);
-            long received = bytesReceived(fixture, "d1");
-            long stored = bytesStoredAtDr(fixture);
-            UUID piece = backUpTwin(fixture);
-            if (bytesReceived(fixture, "d1") - received > NEW_BYTES / 2) {
-                assertThat(bytesStoredAtDr(fixture) - stored).isLessThan(NEW_BYTES / 10);
-                fixture.assertRestores(piece, TreeDigest.of(fixture.source), TWIN);
-                return;
-            }
-        }
-        throw new AssertionError("the old node has shipped no filler");
-    }
-
     private void backUpNewData(ScenarioCluster fixture) throws Exception {
         TreeMutator.writeRandom(fixture.source.resolve("for-both"), NEW_BYTES, 5000 + twinBackups);
         fixture.protect(fixture.backUp());
@@ -272,36 +236,13 @@ class RollingUpgradeIT {
         return fixture.protect(job.piece());
     }
 
-    private static long bytesStoredAtDr(ScenarioCluster fixture) throws IOException {
-        long bytes = 0;
-        Path packs = fixture.programs.dataFolder("d1").resolve("store/packs");
-        try (DirectoryStream<Path> all = Files.newDirectoryStream(packs, "*.pack")) {
-            for (Path pack : all) {
-                bytes += Files.size(pack);
-            }
-        }
-        return bytes;
-    }
-
-    /** Of the machine's network interfaces but the loopback. */
-    private static long bytesReceived(ScenarioCluster fixture, String machine) throws IOException {
-        Process cat = fixture.backend.startOnMachine(machine, List.of("cat", "/proc/net/dev"));
-        return new String(cat.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
-                .lines()
-                .map(line -> line.strip().split("[: ]+", -1))
-                .filter(fields -> fields[1].matches("[0-9]+") && !fields[0].equals("lo"))
-                .mapToLong(fields -> Long.parseLong(fields[1]))
-                .sum();
-    }
-
     /** A vendor's package {@code files}, compiled against the old agent and signed by the old command. */
     private void addFilesPackageOfOldRelease(ScenarioCluster fixture, TestCliDriver oldCommand)
             throws Exception {
         Path folder = Files.createDirectory(fixture.folder.resolve("files"));
         try (DirectoryStream<Path> jars =
                 Files.newDirectoryStream(
-                        old.resolve("cluster-node/target/dist/lib"),
-                        isFrom02() ? "media-agent-*.jar" : "methods-*.jar")) {
+                        old.resolve("cluster-node/target/dist/lib"), "methods-*.jar")) {
             Files.copy(jars.iterator().next(), folder.resolve("files.jar"));
         }
         Files.writeString(

@@ -38,6 +38,7 @@ import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.node.rest.PortalSessionResolver;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Json;
@@ -430,7 +431,7 @@ class CommandTest {
         Result made =
                 asked(
                         "policy",
-                        "set",
+                        "add",
                         "yearly",
                         "--green-at",
                         "dr-data",
@@ -440,20 +441,10 @@ class CommandTest {
                         "forever",
                         "--json");
         assertThat(made.code()).as(made.err()).isZero();
-        assertThat(made.err()).contains("There is no policy yearly yet: creating it.");
         assertThat(made.json().at("/result/name").asText()).isEqualTo("yearly");
         assertThat(made.json().at("/result/info/greenAt").asText()).isEqualTo("dr-data");
         assertThat(made.json().at("/result/info/retention").asText()).isEqualTo("yearly 10");
         assertThat(asked("policy", "remove", "yearly").code()).isZero();
-    }
-
-    @Test
-    void rehearseEnrolIsAcceptedAndNotNeeded() throws IOException {
-        Result text = holdfast("rehearse", "enrol", cluster.toString());
-        assertThat(text.code()).as(text.err()).isZero();
-        assertThat(text.out()).contains("not needed");
-        assertThat(holdfast("rehearse", "enrol", cluster.toString(), "--json").json().toString())
-                .isEqualTo("[]");
     }
 
     @Test
@@ -573,12 +564,19 @@ class CommandTest {
                                         "crit",
                                         Endpoint.parse("10.0.0.1:3456"),
                                         Optional.empty(),
-                                        "/home",
+                                        List.of("/home"),
                                         true,
                                         "ada",
                                         "main-key",
                                         "standard",
-                                        Optional.empty())
+                                        Optional.empty(),
+                                        false,
+                                        BackupRules.NONE,
+                                        Optional.empty(),
+                                        false,
+                                        ClientResource.DEFAULT_AWAY_LIMIT,
+                                        false,
+                                        false)
                                 .toResource(FakeNodeApi.CLIENT),
                         1));
         Result r = asked("restore", "crit:/home/docs/a", "--at", "yesterday", "--target", "/t");
@@ -669,7 +667,7 @@ class CommandTest {
                 new String[][] {
                     {"jobs"},
                     {"jobs", FakeNodeApi.JOB.toString()},
-                    {"pieces", "--client", "crit"},
+                    {"backups", "--client", "crit"},
                     {"ls", FakeNodeApi.PIECE.toString(), "docs", "-r", "--via", "crit"},
                     {"status"},
                     {"loss-ledger"},
@@ -1233,7 +1231,7 @@ class CommandTest {
 
     @Test
     void whatOneSiteKeepsIsShown() throws IOException {
-        assertThat(asked("pieces").out()).contains("only at dr", "by its policy");
+        assertThat(asked("backups").out()).contains("only at dr", "by its policy");
         assertThat(asked("gc", "status").out()).contains("4 are kept by one site alone");
         assertThat(asked("retention", "show").out())
                 .contains("the same", "P90D, may expire first", "1 of the others at one site");
@@ -1875,7 +1873,7 @@ class CommandTest {
     void piecesAreListedWithoutASilentCatalogWhichIsNamed() {
         LOCAL.silentCatalog = true;
         DR.silentCatalog = true;
-        Result r = asked("pieces");
+        Result r = asked("backups");
         assertThat(r.code()).as(r.err()).isEqualTo(ExitCode.INCOMPLETE);
         assertThat(r.out()).contains("crit");
         assertThat(r.err()).contains("may be incomplete", "Catalog far did not answer");
@@ -1933,7 +1931,7 @@ class CommandTest {
     @Test
     void aStandbyDoesNotListPiecesInSilenceForTheActiveSite() {
         LOCAL.silentCatalog = true;
-        assertThat(asked("pieces").code()).isEqualTo(ExitCode.INCOMPLETE);
+        assertThat(asked("backups").code()).isEqualTo(ExitCode.INCOMPLETE);
         assertThat(DR.asked).noneMatch(a -> a.startsWith("pieces"));
     }
 
@@ -1947,11 +1945,6 @@ class CommandTest {
             assertThat(part.code()).as(part.err()).isZero();
             assertThat(part.err()).contains("id " + FakeNodeApi.PIECE);
         }
-    }
-
-    @Test
-    void piecesIsAnotherNameForBackups() {
-        assertThat(asked("backups").out()).startsWith("BACKUP ").isEqualTo(asked("pieces").out());
     }
 
     @Test

@@ -4,13 +4,11 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.cli.spi.RecoveryReport;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.NodeMoveRules;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
-import io.holdfast.standard.Release;
 import io.holdfast.standard.Site;
 import java.util.List;
 import java.util.Map;
@@ -18,24 +16,10 @@ import java.util.stream.Stream;
 
 /** Records a node's new host in the cluster state, for {@code node move} and {@code recover --host}. Each step can be repeated. */
 record HostChange(String node, String host, RecoveryReport findings) {
-    /** An older node would drop the list of former hosts, and so fail to find existing backups. */
-    private static final Release MIN_RELEASE = new Release(0, 3, 0);
-
-    /** Throws if the MBR or the version of another node rules out the move. */
-    void requirePossible(Mbr mbr, List<NodeDescription> otherNodes) {
-        if (isDone(mbr)) {
-            return;
-        }
-        NodeMoveRules.refusal(mbr, node, host).ifPresent(this::refuse);
-        for (NodeDescription other : otherNodes) {
-            if (Release.parse(other.version())
-                    .filter(runs -> runs.compareTo(MIN_RELEASE) < 0)
-                    .isPresent()) {
-                throw refused(
-                        "that needs %s on every node, and node %s runs %s"
-                                .formatted(MIN_RELEASE, other.node(), other.version()),
-                        "Finish the upgrade first: holdfast upgrade --check");
-            }
+    /** Throws if the MBR rules out the move. */
+    void requirePossible(Mbr mbr) {
+        if (!isDone(mbr)) {
+            NodeMoveRules.refusal(mbr, node, host).ifPresent(this::refuse);
         }
     }
 

@@ -93,7 +93,7 @@ final class NodeMove {
                     Map.of("node", config.node(), "host", host));
             return;
         }
-        hostChange.requirePossible(keys.mbr(), List.of());
+        hostChange.requirePossible(keys.mbr());
         requireStopped();
         byte[] yaml = updatedYaml();
         SiteRoleFile role =
@@ -185,7 +185,6 @@ final class NodeMove {
                                 .formatted(peer.id(), peer.site()),
                         "Start it, and open its ports to this machine. If it is lost, recover from this node's store: holdfast recover --help");
             }
-            hostChange.requirePossible(keys.mbr(), answers);
             NodeDescription leader = answers.getFirst();
             if (!leader.leader()
                     || !leader.state().equals("ACTIVE")

@@ -188,7 +188,7 @@ final class NodeRecovery {
                 SurvivingNodeClient survivors = new SurvivingNodeClient(keys, nodeId, clock)) {
             requireNotInUse();
             RecoveryPlan plan = choosePlan(survivors);
-            hostChange.ifPresent(to -> to.requirePossible(mbr, peerDescriptions));
+            hostChange.ifPresent(to -> to.requirePossible(mbr));
             report.addResult(
                     "Node " + nodeId + " of cluster " + mbr.name() + " is recovered.",
                     Map.of("cluster", mbr.name(), "node", nodeId, "way", plan.strategy().name()));

@@ -12,6 +12,7 @@ import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.OperatorResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.RevocationResource;
+import io.holdfast.standard.Rights;
 import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.auth.TlsIdentity;
 import io.holdfast.transport.pki.MemberCredentials;
@@ -159,7 +160,8 @@ final class RecoveryCertIssuer {
         return new OperatorResource(
                         name,
                         operator.chain().getFirst().getNotAfter().toInstant().toString(),
-                        name)
+                        name,
+                        Rights.ADMINISTRATOR)
                 .toResource(
                         state.resource(Resource.Type.OPERATOR, name)
                                 .map(r -> r.resource().id())

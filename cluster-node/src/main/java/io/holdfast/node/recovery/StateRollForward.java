@@ -138,7 +138,12 @@ final class StateRollForward {
                                         groups.getFirst().resource().name(),
                                         Optional.empty(),
                                         true,
-                                        BackupRules.NONE)
+                                        BackupRules.NONE,
+                                        Optional.empty(),
+                                        false,
+                                        ClientResource.DEFAULT_AWAY_LIMIT,
+                                        false,
+                                        false)
                                 .toResource(row.client()),
                         StateCommand.MUST_NOT_EXIST));
         apply(

@@ -24,7 +24,6 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
-import io.holdfast.standard.Release;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.client.PoolResponses;
 import io.holdfast.storage.client.StoreStatus;
@@ -50,7 +49,6 @@ import java.util.stream.Stream;
  */
 final class AbsentMemberMonitor implements PoolReconciler.Absences {
     private static final Duration MAX_CHECK_INTERVAL = Duration.ofMinutes(1);
-    private static final Release MIN_EVICTION_RELEASE = new Release(0, 3, 0);
 
     /** How many of the newest protected backups are checked at the other site. A store being refilled receives the newest last. */
     private static final int MAX_PROTECTED_CHECKED = 1_000;
@@ -199,8 +197,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
                 state.expiries().stream()
                         .filter(expiry -> expiry.soleKeepingSite().equals(Optional.of(site)))
                         .filter(expiry -> state.pendingExpiry(expiry.piece()).isEmpty())
-                        .count(),
-                outdatedNodes());
+                        .count());
     }
 
     private interface Call<T> {
@@ -264,17 +261,5 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
         return stores.stream().allMatch(store -> store.status().orElseThrow().getSound())
                 ? OtherSite.SOUND
                 : OtherSite.UNSOUND;
-    }
-
-    private Set<String> outdatedNodes() {
-        return peerMonitor.all().stream()
-                .filter(PeerMonitor.PeerStatus::reachable)
-                .filter(peer ->
-                        peer.description()
-                                .flatMap(node -> Release.parse(node.version()))
-                                .filter(runs -> runs.compareTo(MIN_EVICTION_RELEASE) < 0)
-                                .isPresent())
-                .map(peer -> peer.node().id())
-                .collect(Collectors.toSet());
     }
 }

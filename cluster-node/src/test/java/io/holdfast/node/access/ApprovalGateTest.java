@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ApprovalGateTest {
     private static final Requests.Expire EXPIRE =
-            new Requests.Expire(List.of(FakeNodeApi.PIECE), "ada", "old");
+            new Requests.Expire(List.of(FakeNodeApi.PIECE), "ada", "old", null);
     private static final ApprovalApi.Join JOIN = new ApprovalApi.Join(null);
     private final AccessFixture fixture = new AccessFixture();
     private final NodeApi ada = fixture.person("ada", "administrator");
@@ -179,7 +179,8 @@ class ApprovalGateTest {
         fixture.now = fixture.now.plus(ApprovalQuorum.REQUEST_TTL).plusSeconds(1);
         assertThatThrownBy(() -> approve(sam, second)).hasMessageContaining("30 days");
 
-        UUID third = waits(() -> ada.changeSite(new SiteApi.SiteChange("dr", List.of())));
+        UUID third =
+                waits(() -> ada.changeSite(new SiteApi.SiteChange("dr", List.of(), null, null)));
         fixture.revoked.put("operator/ada", fixture.now);
         assertThatThrownBy(() -> approve(sam, third)).hasMessageContaining("ada was revoked");
     }

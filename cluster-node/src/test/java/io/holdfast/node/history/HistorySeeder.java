@@ -35,6 +35,7 @@ import io.holdfast.replication.state.LogEntryResult;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.ClientResource;
@@ -215,12 +216,19 @@ public final class HistorySeeder {
                         kind + "-" + n,
                         Endpoint.of("127.71" + host, 3456),
                         Optional.of(Endpoint.of("127.72" + host, 3456)).filter(_ -> critical),
-                        "/srv/" + kind,
+                        List.of("/srv/" + kind),
                         critical,
                         "ada",
                         key.name(),
                         ClusterFolderCreator.DEFAULT_GROUP,
-                        Optional.empty());
+                        Optional.empty(),
+                        false,
+                        BackupRules.NONE,
+                        Optional.empty(),
+                        false,
+                        ClientResource.DEFAULT_AWAY_LIMIT,
+                        false,
+                        false);
         put(client.toResource(id));
         ClientKeys keys =
                 ClientKeys.create(

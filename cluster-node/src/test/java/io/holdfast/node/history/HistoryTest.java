@@ -143,7 +143,9 @@ class HistoryTest {
     }
 
     private List<StatusView.Store> stores() {
-        return List.of(new StatusView.Store("local", TestCluster.STORAGE, true, used, 0, 10_000));
+        return List.of(
+                new StatusView.Store(
+                        "local", TestCluster.STORAGE, true, used, 0, 10_000, -1, null, null, null));
     }
 
     private HistoryWriter newLeader() {
@@ -469,7 +471,8 @@ class HistoryTest {
                 new StoragePage(
                         List.of(
                                 new StatusView.Store(
-                                        "local", "s", true, size / 2, size / 2, size / 2)),
+                                        "local", "s", true, size / 2, size / 2, size / 2, -1, null,
+                                        null, null)),
                         List.of(),
                         null,
                         null,

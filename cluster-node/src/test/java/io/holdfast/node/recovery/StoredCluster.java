@@ -29,6 +29,7 @@ import io.holdfast.replication.state.LogEntryResult;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.ReferentialIntegrity;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Endpoint;
@@ -160,12 +161,19 @@ public final class StoredCluster implements AutoCloseable {
                                         name,
                                         Endpoint.of(name + ".example", 3456),
                                         Optional.empty(),
-                                        "/data",
+                                        List.of("/data"),
                                         false,
                                         "ada",
                                         key.name(),
                                         ClusterFolderCreator.DEFAULT_GROUP,
-                                        Optional.empty())
+                                        Optional.empty(),
+                                        false,
+                                        BackupRules.NONE,
+                                        Optional.empty(),
+                                        false,
+                                        ClientResource.DEFAULT_AWAY_LIMIT,
+                                        false,
+                                        false)
                                 .toResource(id),
                         StateCommand.MUST_NOT_EXIST));
         return ClientKeys.create(

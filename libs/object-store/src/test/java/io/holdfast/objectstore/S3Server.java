@@ -212,7 +212,7 @@ public final class S3Server implements AutoCloseable {
 
     static BucketSettings settings(String bucket, int port, Path key) {
         return new BucketSettings(
-                new BucketLocation(bucket, "site/" + UUID.randomUUID()),
+                new BucketLocation(bucket, "site/" + UUID.randomUUID(), ""),
                 Optional.of(URI.create("http://127.0.0.1:" + port)),
                 "us-east-1",
                 Optional.of(key),

@@ -219,7 +219,7 @@ public final class PushedAgentLauncher {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 out.println(line);
                 out.flush();
-                if (isReadyLine(line)) {
+                if (line.contains(READY_MARKER)) {
                     ready.complete(true);
                 }
             }
@@ -227,11 +227,6 @@ public final class PushedAgentLauncher {
             // The agent has exited.
         }
         ready.complete(false);
-    }
-
-    /** A rollback may push a roaming agent of 0.3, which only says whom it dials. */
-    static boolean isReadyLine(String line) {
-        return line.contains(READY_MARKER) || line.contains(" dials [");
     }
 
     private static void kill(Process agent) throws InterruptedException {

@@ -8,33 +8,19 @@ import org.jspecify.annotations.Nullable;
 public interface BrowseApi {
     /** Lists what differs between two backups of one client. */
     @Route(value = "GET /pieces/{piece}/changes?since&path&skip", patience = Route.Patience.LONG)
-    default ChangeList changes(Comparison request) {
-        throw notServed();
-    }
+    ChangeList changes(Comparison request);
 
     /** Whether an administrator has turned downloads on for a backup's client. */
     @Route("GET /pieces/{id}/downloadable")
-    default Downloadable downloadable(UUID id) {
-        throw notServed();
-    }
+    Downloadable downloadable(UUID id);
 
     /** Begins the download of a file, or of a folder as zip. The request must be signed: it is the agent's permit. */
     @Route("POST /downloads")
-    default Download startDownload(DownloadRequest request) {
-        throw notServed();
-    }
+    Download startDownload(DownloadRequest request);
 
     /** Returns the next bytes of a download. One that is not read for two minutes ends. */
     @Route(value = "GET /downloads/{download}?offset", patience = Route.Patience.LONG)
-    default Block readDownload(BlockRequest request) {
-        throw notServed();
-    }
-
-    /** Returns the error of the default methods, which exist for implementations that predate these calls. */
-    private static ApiException notServed() {
-        return ApiException.notFound(
-                "This node does not compare or download backups", "Ask another node");
-    }
+    Block readDownload(BlockRequest request);
 
     /**
      * Two backups to compare.

@@ -35,38 +35,21 @@ public record ClientView(
         @Nullable Boolean connected,
         @Nullable List<Wal> wal,
         @Nullable String refused) {
-    /** Kept for compatibility with release 0.3. */
-    public ClientView(
-            UUID id,
-            String name,
-            @Nullable Moment lastBackup,
-            @Nullable Moment nextBackup,
-            @Nullable String idle,
-            @Nullable Rpo rpo,
-            @Nullable Rto rto,
-            @Nullable Quota quota,
-            @Nullable Facts facts,
-            @Nullable Boolean connected,
-            @Nullable List<Wal> wal) {
-        this(id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, connected, wal, null);
-    }
-
-    public ClientView(
-            UUID id,
-            String name,
-            @Nullable Moment lastBackup,
-            @Nullable Moment nextBackup,
-            @Nullable String idle,
-            @Nullable Rpo rpo,
-            @Nullable Rto rto,
-            @Nullable Quota quota,
-            @Nullable Facts facts) {
-        this(id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, null, null);
-    }
 
     public ClientView withConnected(boolean isConnected) {
         return new ClientView(
-                id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, isConnected, wal);
+                id,
+                name,
+                lastBackup,
+                nextBackup,
+                idle,
+                rpo,
+                rto,
+                quota,
+                facts,
+                isConnected,
+                wal,
+                null);
     }
 
     /** Returns a copy for a roaming client whose agent is refused for the given reason. */
@@ -119,14 +102,6 @@ public record ClientView(
             @Nullable Double protectedSeconds,
             @Nullable String problem,
             @Nullable Boolean listing) {
-        /** Kept for compatibility with release 0.3. */
-        public Wal(
-                String source,
-                @Nullable Double storedSeconds,
-                @Nullable Double protectedSeconds,
-                @Nullable String problem) {
-            this(source, storedSeconds, protectedSeconds, problem, null);
-        }
 
         /** Formats the lag for a table cell, such as {@code 4 s}. */
         public String brief() {
@@ -158,18 +133,6 @@ public record ClientView(
                     ? whole + " s"
                     : whole < 7200 ? whole / 60 + " min" : whole / 3600 + " h";
         }
-    }
-
-    public ClientView(
-            UUID id,
-            String name,
-            @Nullable Moment lastBackup,
-            @Nullable Moment nextBackup,
-            @Nullable String idle,
-            @Nullable Rpo rpo,
-            @Nullable Rto rto,
-            @Nullable Quota quota) {
-        this(id, name, lastBackup, nextBackup, idle, rpo, rto, quota, null);
     }
 
     /**

@@ -7,9 +7,7 @@ import java.util.Map;
 public interface DiagnosticsApi {
     /** Returns what only this node's process knows. Available in every mode. */
     @Route("GET /diagnostics")
-    default Diagnostics diagnostics() {
-        throw ApiException.notFound("This node has no diagnostics", "Upgrade it");
-    }
+    Diagnostics diagnostics();
 
     /**
      * The state of one node's process.

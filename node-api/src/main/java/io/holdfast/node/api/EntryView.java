@@ -1,6 +1,5 @@
 package io.holdfast.node.api;
 
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,10 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param mtimeMicros modification time, microseconds since 1970
  * @param size bytes
  * @param linkTarget of a symbolic link
- * @param mtimeNanos modification time, nanoseconds since 1970; the nearest 64-bit value outside the years 1678 to 2261
  * @param blockDevice true for a {@code device} that is a block device; otherwise absent
- * @param contentId of a file that is listed alone: equal only for equal content. It changes when the agent restarts, and agents
- *     of 0.2 give none
+ * @param contentId of a file that is listed alone: equal only for equal content. It changes when the agent restarts
  */
 public record EntryView(
         String path,
@@ -29,47 +26,14 @@ public record EntryView(
         long mtimeMicros,
         long size,
         @Nullable String linkTarget,
-        long mtimeNanos,
         @Nullable Boolean blockDevice,
         @Nullable String contentId) {
-    /** Derives {@code mtimeNanos} from {@code mtimeMicros} for 0.2 nodes, which do not send it. */
-    public EntryView {
-        if (mtimeNanos == 0) {
-            mtimeNanos = TimeUnit.MICROSECONDS.toNanos(mtimeMicros);
-        }
-    }
-
-    public EntryView(
-            String path,
-            String type,
-            int mode,
-            int uid,
-            int gid,
-            long mtimeMicros,
-            long size,
-            @Nullable String linkTarget,
-            long mtimeNanos) {
-        this(path, type, mode, uid, gid, mtimeMicros, size, linkTarget, mtimeNanos, null, null);
-    }
-
-    public EntryView(
-            String path,
-            String type,
-            int mode,
-            int uid,
-            int gid,
-            long mtimeMicros,
-            long size,
-            @Nullable String linkTarget) {
-        this(path, type, mode, uid, gid, mtimeMicros, size, linkTarget, 0);
-    }
-
     /** The marker entry that ends a truncated list. */
     public static EntryView more(int listed) {
         String text =
                 "Only the first %s entries are listed. To see more, name a folder, or what is below it: holdfast ls BACKUP PATH"
                         .formatted(listed);
-        return new EntryView(text, "more", 0, 0, 0, 0, 0, null);
+        return new EntryView(text, "more", 0, 0, 0, 0, 0, null, null, null);
     }
 
     /** The marker entry that ends a list in which some folders were not entered. */
@@ -78,7 +42,7 @@ public record EntryView(
                 (folders == 1 ? "1 folder is" : folders + " folders are")
                         + " listed without what is below: too deep, or with too long a name, to be"
                         + " restored. To look into one, name it: holdfast ls BACKUP PATH";
-        return new EntryView(text, "more", 0, 0, 0, 0, 0, null);
+        return new EntryView(text, "more", 0, 0, 0, 0, 0, null, null, null);
     }
 
     /** Whether this is a marker for omitted entries. */

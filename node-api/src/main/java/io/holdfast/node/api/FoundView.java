@@ -58,17 +58,6 @@ public record FoundView(List<Hit> hits, long paths, int clients, int pieces, Lis
             Moment last,
             int backups,
             @Nullable String label) {
-        /** A version whose backup's label is unknown. */
-        public Version(
-                boolean folder,
-                long size,
-                Moment modified,
-                UUID piece,
-                Moment first,
-                Moment last,
-                int backups) {
-            this(folder, size, modified, piece, first, last, backups, null);
-        }
 
         /** The label in brackets, to follow the time of {@link #last}; empty unless that backup may have wrong data. */
         public String warning() {

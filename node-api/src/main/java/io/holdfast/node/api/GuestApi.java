@@ -7,25 +7,15 @@ import org.jspecify.annotations.Nullable;
 public interface GuestApi {
     /** Lists a client's guests by name. */
     @Route("GET /guests?client")
-    default List<Guest> guests(String client) {
-        throw unsupported();
-    }
+    List<Guest> guests(String client);
 
     /** Accepts that guests are gone, and keeps their last backups. Returns all of the client's guests. */
     @Route("POST /guests/acknowledge")
-    default Saved<List<Guest>> acknowledgeGuests(GoneGuests request) {
-        throw unsupported();
-    }
+    Saved<List<Guest>> acknowledgeGuests(GoneGuests request);
 
     /** Accepts that guests are gone, and lets retention expire their backups. Returns all of the client's guests. */
     @Route("POST /guests/release")
-    default Saved<List<Guest>> releaseGuests(GoneGuests request) {
-        throw unsupported();
-    }
-
-    private static ApiException unsupported() {
-        return ApiException.notFound("This node does not find guests", "Upgrade it");
-    }
+    Saved<List<Guest>> releaseGuests(GoneGuests request);
 
     record Guest(String name, GuestState state) {}
 

@@ -30,16 +30,4 @@ public record HealthView(
     public HealthView {
         checks = java.util.Collections.unmodifiableSortedMap(new TreeMap<>(checks));
     }
-
-    public HealthView(
-            String status,
-            String node,
-            String site,
-            String role,
-            String epoch,
-            boolean writable,
-            Map<String, String> checks,
-            @Nullable SitesView sites) {
-        this(status, node, site, role, epoch, writable, checks, sites, null);
-    }
 }

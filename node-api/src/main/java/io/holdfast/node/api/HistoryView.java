@@ -82,48 +82,7 @@ public record HistoryView(@Nullable String unknown, List<Client> clients, List<D
             Outcomes total,
             String strip,
             @Nullable Long backupBytes,
-            @Nullable String silentSite) {
-        /** Kept for compatibility with release 0.2. */
-        public Client(
-                UUID id,
-                String name,
-                String group,
-                String policy,
-                boolean critical,
-                boolean retired,
-                @Nullable Moment newest,
-                boolean atBoth,
-                @Nullable String trouble,
-                long points,
-                long pointsAtOneSite,
-                long sizeBytes,
-                @Nullable Restore restore,
-                Outcomes last24h,
-                Outcomes last7d,
-                Outcomes total,
-                String strip) {
-            this(
-                    id,
-                    name,
-                    group,
-                    policy,
-                    critical,
-                    retired,
-                    newest,
-                    atBoth,
-                    trouble,
-                    points,
-                    pointsAtOneSite,
-                    sizeBytes,
-                    restore,
-                    last24h,
-                    last7d,
-                    total,
-                    strip,
-                    null,
-                    null);
-        }
-    }
+            @Nullable String silentSite) {}
 
     /** The estimated seconds for a full restore, based on the restore that began at {@code measured}. */
     public record Restore(double seconds, Moment measured) {}

@@ -8,20 +8,11 @@ import org.jspecify.annotations.Nullable;
 public interface ImportApi {
     /** Opens the job that imports one backup. It replaces an open one of the same origin. */
     @Route("POST /imports")
-    default ImportJob startImport(ImportRequest request) {
-        throw notServed();
-    }
+    ImportJob startImport(ImportRequest request);
 
     /** Reports an import's progress or end. A job without a report for two minutes fails. */
     @Route("POST /imports/reports")
-    default JobView reportImport(ImportReport report) {
-        throw notServed();
-    }
-
-    /** Returns the error of the default methods, which exist for implementations that predate these calls. */
-    private static ApiException notServed() {
-        return ApiException.notFound("This node does not import backups", "Ask another node");
-    }
+    JobView reportImport(ImportReport report);
 
     /**
      * A backup to import.

@@ -40,9 +40,7 @@ public interface LifetimeApi {
 
     /** Marks a backup good or bad. The mark also applies to the client's later backups, up to the next mark. */
     @Route("POST /marks")
-    default Saved<Marking> mark(Marking request) {
-        throw ApiException.notFound("This node does not mark backups", "Ask another node");
-    }
+    Saved<Marking> mark(Marking request);
 
     /**
      * An operator's judgement of a backup.
@@ -55,9 +53,7 @@ public interface LifetimeApi {
 
     /** Puts the client's machine at the active site into service. Returns the sources that this has changed. */
     @Route("POST /confirmations")
-    default Saved<Confirmation> confirm(Confirmation request) {
-        throw ApiException.notFound("This node does not confirm machines", "Ask another node");
-    }
+    Saved<Confirmation> confirm(Confirmation request);
 
     /**
      * An operator's confirmation that a machine has a client's current data.

@@ -51,15 +51,5 @@ public record OutlookView(
             RehearsalView.Rto rto,
             int gaps,
             String finding,
-            @Nullable RehearsalCoverage coverage) {
-        public Rehearsal(
-                UUID id,
-                @Nullable Moment started,
-                RehearsalView.Verdict verdict,
-                RehearsalView.Rto rto,
-                int gaps,
-                String finding) {
-            this(id, started, verdict, rto, gaps, finding, null);
-        }
-    }
+            @Nullable RehearsalCoverage coverage) {}
 }

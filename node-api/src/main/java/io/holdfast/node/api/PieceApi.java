@@ -20,9 +20,7 @@ public interface PieceApi {
 
     /** Returns encrypted frames from a backup's storage, for a caller who has opened its header with the passphrase. */
     @Route("GET /pieces/{piece}/frames?ids")
-    default FrameList frames(FrameRequest request) {
-        throw ApiException.notFound("This node does not serve frames", "Ask another node");
-    }
+    FrameList frames(FrameRequest request);
 
     /**
      * Frames to fetch.

@@ -9,51 +9,32 @@ import org.jspecify.annotations.Nullable;
 public interface PlanApi {
     /** Starts a run or a test, and returns at once. Repeating the request returns the same run. */
     @Route("POST /plans/runs")
-    default PlanRun startPlan(PlanStart request) {
-        throw unsupported();
-    }
+    PlanRun startPlan(PlanStart request);
 
     /** The runs and tests that the cluster state keeps, newest first. */
     @Route("GET /plans/runs")
-    default List<PlanRun> planRuns() {
-        throw unsupported();
-    }
+    List<PlanRun> planRuns();
 
     @Route("GET /plans/runs/{id}")
-    default PlanRun planRun(UUID id) {
-        throw unsupported();
-    }
+    PlanRun planRun(UUID id);
 
     /** Retries or skips what has stopped a run, or cancels a run. */
     @Route("POST /plans/control")
-    default PlanRun controlPlan(PlanControl request) {
-        throw unsupported();
-    }
+    PlanRun controlPlan(PlanControl request);
 
     /** The screens of a test's guests. */
     @Route("GET /plans/runs/{id}/screens")
-    default List<GuestScreen> planScreens(UUID id) {
-        throw unsupported();
-    }
+    List<GuestScreen> planScreens(UUID id);
 
     /** Each plan with what stands between it and a quick recovery; includes the plan {@code critical}. */
     @Route("GET /plans")
-    default List<PlanReadiness> plans() {
-        throw unsupported();
-    }
+    List<PlanReadiness> plans();
 
     /** Updates the warm copies of a client now. Returns the ids of the jobs. */
     @Route("POST /plans/warm")
-    default WarmJobs warm(WarmRequest request) {
-        throw unsupported();
-    }
+    WarmJobs warm(WarmRequest request);
 
     /** The defaults keep an earlier implementation of {@link NodeApi} compiling. */
-    private static ApiException unsupported() {
-        return ApiException.notFound(
-                "This implementation has no recovery plans", "Ask a node of release 0.4");
-    }
-
     /**
      * A request for a run.
      *

@@ -12,10 +12,6 @@ public record RehearsalCoverage(int clients, int backedUp, int restored, int sur
     /** The maximum number of clients in a report. Critical ones come first. */
     public static final int MOST_CLIENTS = 200;
 
-    public RehearsalCoverage(int clients, int backedUp, int restored) {
-        this(clients, backedUp, restored, 0);
-    }
-
     public static RehearsalCoverage of(RehearsalView report) {
         return new RehearsalCoverage(
                 report.clients().size(),

@@ -171,22 +171,6 @@ public record RehearsalView(
             problems = List.copyOf(problems);
             databases = databases == null ? null : List.copyOf(databases);
         }
-
-        public Sample(
-                UUID piece,
-                String client,
-                String dataPiece,
-                String how,
-                @Nullable String agent,
-                long files,
-                long bytes,
-                long hashes,
-                long millis,
-                List<String> problems) {
-            this(
-                    piece, client, dataPiece, how, agent, files, bytes, hashes, millis, problems,
-                    List.of());
-        }
     }
 
     /**

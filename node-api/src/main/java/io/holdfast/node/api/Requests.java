@@ -49,18 +49,10 @@ public final class Requests {
             @Nullable UUID operation,
             boolean snapshot,
             @Nullable String output) {
-        public Backup(
-                String client,
-                @Nullable String source,
-                String level,
-                @Nullable UUID operation,
-                boolean snapshot) {
-            this(client, source, level, operation, snapshot, null);
-        }
 
         public Backup(
                 String client, @Nullable String source, String level, @Nullable UUID operation) {
-            this(client, source, level, operation, false);
+            this(client, source, level, operation, false, null);
         }
     }
 
@@ -151,12 +143,8 @@ public final class Requests {
         /** The maximum in one response. For more, repeat the call with {@code until} set to the oldest received. */
         public static final int MOST = 20_000;
 
-        public PieceFilter(@Nullable String client, int limit, boolean partial) {
-            this(client, limit, partial, null);
-        }
-
         public PieceFilter(@Nullable String client, int limit) {
-            this(client, limit, false);
+            this(client, limit, false, null);
         }
     }
 
@@ -329,9 +317,6 @@ public final class Requests {
             @Nullable String operator,
             @Nullable String reason,
             @Nullable String unlistedOf) {
-        public Expire(List<UUID> pieces, @Nullable String operator, @Nullable String reason) {
-            this(pieces, operator, reason, null);
-        }
 
         public Expire {
             pieces = List.copyOf(pieces);

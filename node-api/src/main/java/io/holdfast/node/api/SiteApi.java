@@ -55,17 +55,7 @@ public interface SiteApi {
      *     {@code recover} should ask for it, because they also prepare the node
      */
     record SiteChange(
-            String site, List<String> hosts, @Nullable String node, @Nullable Boolean move) {
-        /** Adds or removes a storage node. */
-        public SiteChange(String site, List<String> hosts, @Nullable String node) {
-            this(site, hosts, node, null);
-        }
-
-        /** Adds or removes a whole site. */
-        public SiteChange(String site, List<String> hosts) {
-            this(site, hosts, null);
-        }
-    }
+            String site, List<String> hosts, @Nullable String node, @Nullable Boolean move) {}
 
     /** Returns the reconciliation report of a returned site. */
     @Route("GET /reconcile")

@@ -28,11 +28,7 @@ public record SitesView(long revision, List<SiteNode> nodes) {
      * @param formerHosts its previous hosts; absent if it has never moved
      */
     public record SiteNode(
-            String id, String site, String rest, @Nullable List<String> formerHosts) {
-        public SiteNode(String id, String site, String rest) {
-            this(id, site, rest, null);
-        }
-    }
+            String id, String site, String rest, @Nullable List<String> formerHosts) {}
 
     /** Replaces a node's former host with its current one, like {@link Mbr#current}. */
     public Endpoint current(Endpoint service) {

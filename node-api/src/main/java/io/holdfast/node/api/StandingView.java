@@ -42,42 +42,6 @@ public record StandingView(
         int backedUp,
         int waiting,
         @Nullable Integer survivors) {
-    public StandingView(
-            String name,
-            String node,
-            String site,
-            Moment now,
-            String epoch,
-            boolean hasRecord,
-            Side active,
-            Side passive,
-            @Nullable Change change,
-            boolean inSync,
-            int backupsAtRisk,
-            boolean needsSignature,
-            boolean automatic,
-            boolean abandoned,
-            int backedUp,
-            int waiting) {
-        this(
-                name,
-                node,
-                site,
-                now,
-                epoch,
-                hasRecord,
-                active,
-                passive,
-                change,
-                inSync,
-                backupsAtRisk,
-                needsSignature,
-                automatic,
-                abandoned,
-                backedUp,
-                waiting,
-                null);
-    }
 
     /** How many clients DR backs up at their own address. */
     public int ownAddresses() {

@@ -1,10 +1,8 @@
 package io.holdfast.node.api;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.holdfast.standard.EndReason;
 import java.util.List;
 import java.util.UUID;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,156 +94,6 @@ public record StatusView(
         alarms = List.copyOf(alarms);
         waiting = waiting == null ? null : List.copyOf(waiting);
         warm = warm == null ? null : List.copyOf(warm);
-    }
-
-    /** A status without warm stand-ins. */
-    public StatusView(
-            List<Need> needs,
-            UUID cluster,
-            String name,
-            String profile,
-            String node,
-            String site,
-            String role,
-            String mode,
-            String epoch,
-            String activeSite,
-            UUID lineage,
-            @Nullable String leader,
-            String replication,
-            @Nullable Moment replicationSince,
-            @Nullable Moment lastContact,
-            String ackPolicy,
-            boolean ackPolicyBinds,
-            @Nullable Level level,
-            @Nullable RpoAtRisk rpoAtRisk,
-            double rpoSeconds,
-            long appliedIndex,
-            long protectedIndex,
-            List<Member> members,
-            List<Store> stores,
-            List<CatalogState> catalogs,
-            List<ClientState> clients,
-            int openJobs,
-            int unprotectedPieces,
-            @Nullable String autoFailover,
-            @Nullable String autoFailoverRequires,
-            List<String> notes,
-            List<Alarm> alarms,
-            @Nullable LinkView link,
-            @Nullable List<Waiting> waiting) {
-        this(
-                needs,
-                cluster,
-                name,
-                profile,
-                node,
-                site,
-                role,
-                mode,
-                epoch,
-                activeSite,
-                lineage,
-                leader,
-                replication,
-                replicationSince,
-                lastContact,
-                ackPolicy,
-                ackPolicyBinds,
-                level,
-                rpoAtRisk,
-                rpoSeconds,
-                appliedIndex,
-                protectedIndex,
-                members,
-                stores,
-                catalogs,
-                clients,
-                openJobs,
-                unprotectedPieces,
-                autoFailover,
-                autoFailoverRequires,
-                notes,
-                alarms,
-                link,
-                waiting,
-                null);
-    }
-
-    public StatusView(
-            List<Need> needs,
-            UUID cluster,
-            String name,
-            String profile,
-            String node,
-            String site,
-            String role,
-            String mode,
-            String epoch,
-            String activeSite,
-            UUID lineage,
-            @Nullable String leader,
-            String replication,
-            @Nullable Moment replicationSince,
-            @Nullable Moment lastContact,
-            String ackPolicy,
-            boolean ackPolicyBinds,
-            @Nullable Level level,
-            @Nullable RpoAtRisk rpoAtRisk,
-            double rpoSeconds,
-            long appliedIndex,
-            long protectedIndex,
-            List<Member> members,
-            List<Store> stores,
-            List<CatalogState> catalogs,
-            List<ClientState> clients,
-            int openJobs,
-            int unprotectedPieces,
-            @Nullable String autoFailover,
-            @Nullable String autoFailoverRequires,
-            List<String> notes,
-            List<Alarm> alarms) {
-        this(
-                needs,
-                cluster,
-                name,
-                profile,
-                node,
-                site,
-                role,
-                mode,
-                epoch,
-                activeSite,
-                lineage,
-                leader,
-                replication,
-                replicationSince,
-                lastContact,
-                ackPolicy,
-                ackPolicyBinds,
-                level,
-                rpoAtRisk,
-                rpoSeconds,
-                appliedIndex,
-                protectedIndex,
-                members,
-                stores,
-                catalogs,
-                clients,
-                openJobs,
-                unprotectedPieces,
-                autoFailover,
-                autoFailoverRequires,
-                notes,
-                alarms,
-                null,
-                null);
-    }
-
-    /** The problems, then the notes, as sentences. */
-    @JsonProperty(value = "warnings", access = JsonProperty.Access.READ_ONLY)
-    public List<String> warnings() {
-        return Stream.concat(needs.stream().map(Need::what), notes.stream()).toList();
     }
 
     /**
@@ -344,47 +192,12 @@ public record StatusView(
             @Nullable Boolean inGrid,
             @Nullable List<Task> tasks,
             @Nullable Bucket bucket) {
-        public Store(
-                String site,
-                String endpoint,
-                boolean reachable,
-                long packBytes,
-                long chunks,
-                long freeBytes,
-                int streams,
-                @Nullable Boolean inGrid,
-                @Nullable List<Task> tasks) {
-            this(
-                    site, endpoint, reachable, packBytes, chunks, freeBytes, streams, inGrid, tasks,
-                    null);
-        }
 
         /** Returns a copy with the bucket set. */
         public Store inBucket(Bucket where) {
             return new Store(
                     site, endpoint, reachable, packBytes, chunks, freeBytes, streams, inGrid, tasks,
                     where);
-        }
-
-        public Store(
-                String site,
-                String endpoint,
-                boolean reachable,
-                long packBytes,
-                long chunks,
-                long freeBytes,
-                int streams) {
-            this(site, endpoint, reachable, packBytes, chunks, freeBytes, streams, null, null);
-        }
-
-        public Store(
-                String site,
-                String endpoint,
-                boolean reachable,
-                long packBytes,
-                long chunks,
-                long freeBytes) {
-            this(site, endpoint, reachable, packBytes, chunks, freeBytes, -1);
         }
 
         /** Returns a copy with the pool membership fields set. */

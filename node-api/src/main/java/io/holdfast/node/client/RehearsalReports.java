@@ -43,7 +43,8 @@ public final class RehearsalReports {
                                 RehearsalView.Verdict.FAILED,
                                 new RehearsalView.Rto(null, null, null, null),
                                 0,
-                                "Report " + resource.name() + " cannot be read"));
+                                "Report " + resource.name() + " cannot be read",
+                                null));
     }
 
     private static Optional<RehearsalView> parseReport(Resource resource) {

@@ -19,7 +19,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -71,9 +70,6 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
     private final Map<TaskKind, ComputeGrid.Worker> workers = new ConcurrentHashMap<>();
     private final List<Supplier<List<RunningTask>>> runningTaskSources =
             new CopyOnWriteArrayList<>();
-
-    /** The members that ran 0.2 when they last answered. Their grid would join this one, and stall it. */
-    private final Set<String> outdatedMembers = ConcurrentHashMap.newKeySet();
 
     private volatile Supplier<Duration> roundInterval = () -> TICK_INTERVAL;
     private volatile @Nullable ComputeGrid grid;
@@ -197,18 +193,9 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
         Map<String, String> hosts = new TreeMap<>();
         if (pool.isPresent()) {
             List<PoolMap.Member> members = pool.get().members();
-            rebalancer
-                    .pollMembers(pool.get(), queryViaGrid(members))
-                    .forEach((node, reply) -> {
-                        var _ =
-                                reply.hasGrid()
-                                        ? outdatedMembers.remove(node)
-                                        : outdatedMembers.add(node);
-                    });
+            var _ = rebalancer.pollMembers(pool.get(), queryViaGrid(members));
             members.forEach(one -> hosts.put(one.node(), one.endpoint().host()));
         }
-        outdatedMembers.retainAll(hosts.keySet());
-        hosts.keySet().removeAll(outdatedMembers);
         updateGrid(hosts);
         return roundInterval.get();
     }

@@ -58,15 +58,13 @@ public final class PoolRebuildRules {
      * @param answering the members, including evicted ones, that answered the leader
      * @param heardByMembers the members that answered an answering member
      * @param keptOnlyHere how many backups have expired at the other site only
-     * @param oldNodes the nodes whose release would undo an eviction
      */
     public record Observation(
             Map<String, StoreStatus> answering,
             Set<String> heardByMembers,
             OtherSite otherSite,
             List<Unreplicated> unreplicated,
-            long keptOnlyHere,
-            Set<String> oldNodes) {
+            long keptOnlyHere) {
         /** Counts a member whose store has failed as absent, even if it answers. */
         public Observation {
             Set<String> failed = Maps.filterValues(answering, StoreStatus::failed).keySet();
@@ -182,11 +180,6 @@ public final class PoolRebuildRules {
         // In a pool of two, the other site stands in for the majority: the leader must reach it.
         if (2 * present <= holders.size() && !(holders.size() == 2 && present == 1)) {
             return Optional.of("half of the members or more do not answer");
-        }
-        if (!observation.oldNodes.isEmpty()) {
-            return Optional.of(
-                    "not all nodes run 0.3 (%s); see holdfast upgrade --check"
-                            .formatted(String.join(", ", new TreeSet<>(observation.oldNodes))));
         }
         return otherSiteObstacle(observation.otherSite)
                 .or(() -> onlyCopyObstacle(since, observation))

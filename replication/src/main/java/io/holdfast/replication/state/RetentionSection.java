@@ -288,7 +288,7 @@ final class RetentionSection extends ClusterStateSection {
                                             expiring.piece(),
                                             keeper.get().peer().word(),
                                             keeper.get().word()),
-                            "Wait until it is; see: holdfast pieces");
+                            "Wait until it is; see: holdfast backups");
                 }
             } else if (next.isPresent() && expiries.containsKey(expiring.piece())) {
                 known++;

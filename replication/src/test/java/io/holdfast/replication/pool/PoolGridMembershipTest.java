@@ -106,8 +106,7 @@ class PoolGridMembershipTest {
         pool.close();
     }
 
-    /** Those that are not upgraded answer as 0.2 does. */
-    private void upgrade(String... names) {
+    private void start(String... names) {
         for (String name : names) {
             TestPool.Member member = pool.at(name);
             PoolGridMembership membership =
@@ -145,7 +144,6 @@ class PoolGridMembershipTest {
     private void second() {
         nanos.addAndGet(Duration.ofSeconds(1).toNanos());
         members.values().forEach(member -> member.tick().join());
-        pool.running().stream().filter(one -> !members.containsKey(one.node)).forEach(pool::pass);
         PoolGridMembership first = members.get(pool.record.goal().nodes().getFirst());
         if (first != null) {
             pool.record = PoolSyncStatus.next(pool.record, first.census());
@@ -174,7 +172,7 @@ class PoolGridMembershipTest {
 
     @Test
     void everyMemberOfAPoolHasANodeAndNobodyElse() {
-        upgrade("a", "b", "c");
+        start("a", "b", "c");
         second();
         assertThat(nodes).isEmpty();
 
@@ -190,7 +188,7 @@ class PoolGridMembershipTest {
 
     @Test
     void theOldestMemberBeginsTheTasksAndTheNextOneTakesOver() throws IOException {
-        upgrade("a", "b", "c");
+        start("a", "b", "c");
         change("a", "b", "c");
         until(this::allHaveScrubbed);
         jobs.clear();
@@ -208,7 +206,7 @@ class PoolGridMembershipTest {
 
     @Test
     void aMemberOutsideTheGridIsNotTakenForLostAndLooksAfterItself() {
-        upgrade("a", "b", "c");
+        start("a", "b", "c");
         apart.add("c");
         change("a", "b", "c");
         until(() -> jobs.containsAll(List.of("c>c rebalance", "c>c scrub")));
@@ -224,7 +222,7 @@ class PoolGridMembershipTest {
 
     @Test
     void aGridThatLosesEveryJobStopsNothing() {
-        upgrade("a", "b", "c");
+        start("a", "b", "c");
         change("a", "b");
         losesJobs = true;
         change("a", "b", "c");
@@ -234,19 +232,9 @@ class PoolGridMembershipTest {
     @Test
     void aGridThatCannotStartStopsNothing() {
         installed = false;
-        upgrade("a", "b", "c");
+        start("a", "b", "c");
         change("a", "b", "c");
         until(this::allHaveScrubbed);
         assertThat(jobs).isEmpty();
-    }
-
-    @Test
-    void aMemberOfTheOldReleaseIsHeardDirectlyAndLetInOnceItIsUpgraded() {
-        upgrade("a", "b");
-        change("a", "b", "c");
-        assertThat(nodes.get("a").admitted).containsOnly("a", "b");
-
-        upgrade("c");
-        until(() -> nodes.get("a").admitted.contains("c") && jobs.contains("a>c rebalance"));
     }
 }

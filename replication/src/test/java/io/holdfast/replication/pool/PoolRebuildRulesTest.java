@@ -39,7 +39,6 @@ class PoolRebuildRulesTest {
     private List<AbsentMember> absent = List.of();
     private Optional<Duration> after = Optional.of(DAY);
     private Set<String> heard = Set.of();
-    private Set<String> old = Set.of();
     private OtherSite otherSite = OtherSite.SOUND;
     private long keptOnlyHere;
     private Instant now = GONE;
@@ -96,8 +95,7 @@ class PoolRebuildRulesTest {
                         pool,
                         new PoolRebuildRules.Settings(named, after),
                         absent,
-                        new Observation(
-                                answering, heard, otherSite, unreplicated, keptOnlyHere, old),
+                        new Observation(answering, heard, otherSite, unreplicated, keptOnlyHere),
                         waited,
                         now);
         List<String> waiting =
@@ -302,12 +300,6 @@ class PoolRebuildRulesTest {
         named = List.of("a", "b", "c", "d");
         answering.put("d", store(0, 1000, 1000));
         assertEvictedLeaving("a", "b", "d");
-    }
-
-    @Test
-    void nobodyIsEvictedDuringAnUpgrade() {
-        old = Set.of("b");
-        assertBlocked("upgrade --check", "(b)");
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.holdfast.replication.state;
 import static io.holdfast.replication.state.Samples.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.CronSchedule;
@@ -43,7 +44,12 @@ class ReferentialIntegrityTest {
                             Optional.empty(),
                             false,
                             PolicyResource.GreenAt.LOCAL,
-                            Duration.ofDays(7))
+                            Duration.ofDays(7),
+                            Optional.empty(),
+                            Optional.empty(),
+                            PolicyResource.USUAL_SHRINK,
+                            Optional.empty(),
+                            false)
                     .toResource(id(2));
     private static final Resource DEVICE =
             new DeviceResource(
@@ -62,12 +68,19 @@ class ReferentialIntegrityTest {
                             "crit",
                             Endpoint.parse("127.10.11.22:3456"),
                             Optional.empty(),
-                            "/home",
+                            List.of("/home"),
                             true,
                             "ann",
                             "default",
                             "daily",
-                            Optional.of("branch"))
+                            Optional.of("branch"),
+                            false,
+                            BackupRules.NONE,
+                            Optional.empty(),
+                            false,
+                            ClientResource.DEFAULT_AWAY_LIMIT,
+                            false,
+                            false)
                     .toResource(id(10));
     private static final List<Resource> ALL =
             List.of(CLIENT, GROUP, SCHEDULE, POLICY, DEVICE, CATALOG, KEY);

@@ -20,8 +20,8 @@ import org.apache.ignite.spi.discovery.tcp.TcpDiscoverySpi;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts both of Ignite's ports behind {@link GridPorts}. It does so for the communication SPI, too, because a member of 0.3 refuses a
- * subclass of that.
+ * Puts both of Ignite's ports behind {@link GridPorts}. It does so for the communication SPI, too, because Ignite refuses a
+ * member with another class for that, and the previous release uses the plain one.
  */
 final class RelayedDiscoverySpi extends TcpDiscoverySpi {
     private static final int COMMUNICATION_PORT = ComputeGrid.PORT + 1;
@@ -38,7 +38,7 @@ final class RelayedDiscoverySpi extends TcpDiscoverySpi {
         this.address = address;
         this.joinable = joinable;
         // Members look up each other's external addresses under this SPI name, so it must stay as
-        // in release 0.3.
+        // in the previous release.
         setName("IgniteConfigFactory$1");
     }
 

@@ -261,7 +261,8 @@ public final class BackupClient {
         History.Pending pending =
                 history.invoke(client, OperationType.EXPIRE, node, Map.of("piece", piece));
         liveBackups.remove(piece);
-        var request = new Requests.Expire(List.of(UUID.fromString(piece)), null, "chaos drill");
+        var request =
+                new Requests.Expire(List.of(UUID.fromString(piece)), null, "chaos drill", null);
         Operation op =
                 pending.perform(
                         CALL_TIMEOUT,
@@ -287,7 +288,7 @@ public final class BackupClient {
                     return pieces.isEmpty()
                             ? pieces
                             : cluster.api(node)
-                                    .expire(new Requests.Expire(pieces, null, "chaos drill"));
+                                    .expire(new Requests.Expire(pieces, null, "chaos drill", null));
                 });
         ClusterMachines.run("rm", "-rf", workFolder.toString());
     }

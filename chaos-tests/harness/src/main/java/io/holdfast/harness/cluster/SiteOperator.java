@@ -78,7 +78,7 @@ public final class SiteOperator {
                             "a store does not answer");
                     Await.require(
                             !inSync || status.replication().equals("SYNC"),
-                            "replication is " + status.replication() + ": " + status.warnings());
+                            "replication is " + status.replication() + ": " + status.needs());
                     return Map.of("epoch", status.epoch());
                 });
     }

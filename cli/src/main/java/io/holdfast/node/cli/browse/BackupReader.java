@@ -1,6 +1,5 @@
 package io.holdfast.node.cli.browse;
 
-import com.google.common.math.LongMath;
 import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.files.PieceListingJob;
 import io.holdfast.agent.piece.FrameSource;
@@ -32,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -203,9 +201,6 @@ final class BackupReader implements Closeable {
                 entry.getLinkTarget().isEmpty()
                         ? null
                         : PathBytes.text(entry.getLinkTarget().toByteArray()),
-                LongMath.saturatedAdd(
-                        TimeUnit.MICROSECONDS.toNanos(entry.getMtimeMicros()),
-                        entry.getMtimeExtraNanos()),
                 entry.getBlockDevice() ? true : null,
                 entry.getContentId() == 0 ? null : Long.toHexString(entry.getContentId()));
     }

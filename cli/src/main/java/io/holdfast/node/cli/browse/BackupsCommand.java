@@ -28,7 +28,6 @@ import picocli.CommandLine.Option;
 /** Lists the backups in the catalog or in a store. */
 @Command(
         name = "backups",
-        aliases = "pieces",
         description = "List the backups that can be restored, newest first.",
         footer = {
             "",

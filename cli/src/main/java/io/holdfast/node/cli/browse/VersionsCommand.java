@@ -53,7 +53,7 @@ public final class VersionsCommand extends ApiCommand {
     private record Version(
             UUID piece, Moment first, Moment last, int backups, EntryView entry, String label) {
         boolean isSame(EntryView other) {
-            // An older agent gives no content id: each backup is then listed by itself.
+            // Without a content id, each backup is listed by itself.
             return entry.contentId() != null
                     && Objects.equals(entry.contentId(), other.contentId())
                     && entry.mtimeMicros() == other.mtimeMicros()

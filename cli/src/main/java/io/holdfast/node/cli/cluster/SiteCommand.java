@@ -139,7 +139,8 @@ public final class SiteCommand {
             CertificateAuthority issuer = caOptions.open(cluster);
             EscrowedFiles sealed = caOptions.encryptedFiles(dir);
             InvitationIssuer invitations = new InvitationIssuer(cluster, validity);
-            Saved<Mbr> saved = applyChange(cluster, new SiteApi.SiteChange(added.word(), names));
+            Saved<Mbr> saved =
+                    applyChange(cluster, new SiteApi.SiteChange(added.word(), names, null, null));
             StringBuilder text = new StringBuilder("Site " + added.word() + " is added. ");
             text.append(
                     writeFolders ? "Copy each folder to its machine, and start it there:\n" : "");
@@ -200,7 +201,8 @@ public final class SiteCommand {
                             .map(StatusView.Member::node)
                             .toList();
             Saved<Mbr> saved =
-                    applyChange(cluster, new SiteApi.SiteChange(removed.word(), List.of()));
+                    applyChange(
+                            cluster, new SiteApi.SiteChange(removed.word(), List.of(), null, null));
             // Derive the node ids too, since after an interrupted run the MBR no longer lists them.
             int count = removed == Site.WITNESS ? 1 : saved.result().nodes(Site.LOCAL).size();
             List<String> nodes =

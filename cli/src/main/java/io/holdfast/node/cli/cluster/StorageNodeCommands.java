@@ -88,7 +88,7 @@ final class StorageNodeCommands {
             InvitationIssuer invitations = new InvitationIssuer(cluster, validity);
             Saved<?> saved =
                     SiteCommand.applyChange(
-                            cluster, new SiteApi.SiteChange(at.word(), List.of(name), node));
+                            cluster, new SiteApi.SiteChange(at.word(), List.of(name), node, null));
             JoinShellSnippet line =
                     invitations.inviteNode(node, at, name, issuer, sealed, true).result();
             String startStep =
@@ -126,7 +126,7 @@ final class StorageNodeCommands {
             confirmation.require(cluster, "Node " + node + " is refused from then on.", output);
             Saved<?> saved =
                     SiteCommand.applyChange(
-                            cluster, new SiteApi.SiteChange(member.site(), List.of(), node));
+                            cluster, new SiteApi.SiteChange(member.site(), List.of(), node, null));
             RevokeSupport.revoke(
                     cluster,
                     NodeCredentialIssuer.revocationSubjects(node),

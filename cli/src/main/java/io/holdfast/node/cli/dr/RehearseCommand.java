@@ -15,7 +15,6 @@ import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
-import io.holdfast.node.cli.support.JsonOption;
 import io.holdfast.node.cli.support.ShortId;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.standard.CronSchedule;
@@ -24,15 +23,12 @@ import io.holdfast.standard.RehearsalResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.TimeZoneParser;
-import java.nio.file.Path;
 import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -51,8 +47,7 @@ import picocli.CommandLine.Parameters;
         subcommands = {
             RehearseCommand.Listing.class,
             RehearseCommand.Show.class,
-            RehearseCommand.Schedule.class,
-            RehearseCommand.Enrol.class
+            RehearseCommand.Schedule.class
         },
         footer = {
             "",
@@ -203,30 +198,6 @@ public final class RehearseCommand extends ApiCommand {
                         "There is no time zone '" + zone + "'.",
                         "Name one such as UTC or Europe/Berlin.");
             }
-        }
-    }
-
-    /** Kept for scripts that were written when rehearsals needed certificates of their own. */
-    @Command(
-            name = "enrol",
-            description =
-                    "Not needed any more: every node gets its certificate for rehearsals when it is enrolled. Changes nothing.",
-            footer = {"", "Example: holdfast rehearse enrol /srv/holdfast"})
-    static final class Enrol implements Callable<Integer> {
-        @Parameters(index = "0", paramLabel = "DIR", description = "The folder created by init.")
-        @SuppressWarnings("UnusedVariable") // old scripts pass it
-        private Path cluster = Path.of("");
-
-        @Mixin private JsonOption json = new JsonOption();
-
-        @Override
-        public Integer call() {
-            List<String> enrolled = List.of();
-            json.output()
-                    .result(
-                            enrolled,
-                            "This command is not needed any more: every node has its certificate for rehearsals. Nothing was changed.");
-            return ExitCode.DONE;
         }
     }
 }

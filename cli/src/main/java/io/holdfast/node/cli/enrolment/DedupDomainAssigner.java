@@ -211,8 +211,7 @@ public final class DedupDomainAssigner {
         lines.add(
                 "The next backup of %s is sent in full, unless it has backups in that domain already. Its older backups stay restorable."
                         .formatted(name));
-        lines.add(
-                "Its agents get the new key when a node next reaches them. One that is older than 0.3 makes no backup until it is upgraded or enrolled again.");
+        lines.add("Its agents get the new key when a node next reaches them.");
         for (Site site :
                 ClientResource.of(client).drAddress().isPresent()
                         ? List.of(Site.LOCAL, Site.DR)

@@ -59,7 +59,7 @@ public final class ExistingClientKeys {
             return Optional.empty();
         }
         // An import makes backups without an agent.
-        var anyBackup = new Requests.PieceFilter(client.id().toString(), 1, false);
+        var anyBackup = new Requests.PieceFilter(client.id().toString(), 1, false, null);
         return DomainEnrolmentKey.load(cluster.context().identity(), domainOf(client).domain())
                 .filter(_ -> cluster.read(api -> api.pieces(anyBackup)).isEmpty())
                 .map(share -> share.createNextKeys(client, random));

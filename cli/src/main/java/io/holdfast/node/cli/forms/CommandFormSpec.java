@@ -69,10 +69,9 @@ public final class CommandFormSpec {
         return List.copyOf(SPECS_BY_NAME.values());
     }
 
-    /** Finds a command by name, such as {@code client add}. {@code pieces} is an alias of {@code backups}. */
+    /** Finds a command by name, such as {@code client add}. */
     public static Optional<CommandFormSpec> find(String commandName) {
-        return Optional.ofNullable(
-                SPECS_BY_NAME.get(commandName.equals("pieces") ? "backups" : commandName));
+        return Optional.ofNullable(SPECS_BY_NAME.get(commandName));
     }
 
     /** Returns why each of the other commands is not offered, by command name. */

@@ -216,7 +216,6 @@ final class KeyRotateCommand extends ApiCommand {
             confirmation.require(
                     cluster,
                     "All other passphrases will be withdrawn, and each client's next backup is sent in full."
-                            + " Agents older than 0.3 make no backup until they are upgraded."
                             + (keepCa
                                     ? ""
                                     : " All other operators, all tokens and all portals will be revoked, and running jobs may fail."),

@@ -230,7 +230,9 @@ public final class PoolCommand extends ApiCommand {
                     stores.stream()
                             .filter(one -> one.endpoint().equals(at))
                             .findFirst()
-                            .orElse(new StatusView.Store("", at, false, -1, -1, -1));
+                            .orElse(
+                                    new StatusView.Store(
+                                            "", at, false, -1, -1, -1, -1, null, null, null));
             String state =
                     !pool.goal().nodes().contains(node)
                             ? "leaving"

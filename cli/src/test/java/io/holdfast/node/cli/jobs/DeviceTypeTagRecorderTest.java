@@ -37,7 +37,11 @@ class DeviceTypeTagRecorderTest {
                                 Optional.empty(),
                                 false,
                                 BackupRules.NONE,
-                                tag)
+                                tag,
+                                false,
+                                ClientResource.DEFAULT_AWAY_LIMIT,
+                                false,
+                                false)
                         .toResource(new UUID(1, number), "", Map.of("note", "stays")),
                 7);
     }

@@ -1,6 +1,5 @@
 package io.holdfast.node.service.backups;
 
-import com.google.common.math.LongMath;
 import com.google.common.primitives.Bytes;
 import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.files.PieceListingJob;
@@ -14,7 +13,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 
 /**
  * An agent's listing of a piece, cut to fit one response, since the agent controls the number and length of entries. Pure.
@@ -80,9 +78,6 @@ final class BoundedFileListing {
                 e.getLinkTarget().isEmpty()
                         ? null
                         : PathBytes.text(e.getLinkTarget().toByteArray()),
-                LongMath.saturatedAdd(
-                        TimeUnit.MICROSECONDS.toNanos(e.getMtimeMicros()),
-                        Math.clamp(e.getMtimeExtraNanos(), 0, 999)),
                 e.getBlockDevice() ? true : null,
                 e.getContentId() == 0 ? null : Long.toHexString(e.getContentId()));
     }

@@ -4,7 +4,6 @@ import com.google.common.base.Splitter;
 import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.orders.DownloadPermit;
 import io.holdfast.agent.proto.v1.CompareOrder;
@@ -249,8 +248,6 @@ public final class BrowseService implements BrowseApi {
     }
 
     private static ApiException failure(String what, StatusRuntimeException e) {
-        return e.getStatus().getCode() == Status.Code.UNIMPLEMENTED
-                ? ApiException.refused(what + ": it cannot do that", "Upgrade it to 0.3")
-                : PieceService.toApiException(what, AgentReportTruncator.wrapError(e));
+        return PieceService.toApiException(what, AgentReportTruncator.wrapError(e));
     }
 }

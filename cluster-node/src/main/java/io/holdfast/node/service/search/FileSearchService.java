@@ -142,11 +142,8 @@ public final class FileSearchService implements FindApi {
             results.addGap(
                     name,
                     Cause.SILENT,
-                    e.getStatus().getCode() == Status.Code.UNIMPLEMENTED
-                            ? "Its agent cannot search yet. Install the newest version"
-                            : queries.withDisplayNames(
-                                    String.valueOf(
-                                            AgentReportTruncator.wrapError(e).getMessage())));
+                    queries.withDisplayNames(
+                            String.valueOf(AgentReportTruncator.wrapError(e).getMessage())));
         } catch (RuntimeException e) {
             results.addGap(
                     name,

@@ -74,10 +74,7 @@ record PoolGridStatus(
                         pool.members().stream().flatMap(one -> reportOf(one).stream()).toList();
                 return store.inPool(
                         PoolTopology.mainGrid(all).contains(member.get().node()),
-                        reportOf(member.get())
-                                .filter(StandingReply::hasGrid)
-                                .map(PoolGridStatus::tasks)
-                                .orElse(null));
+                        reportOf(member.get()).map(PoolGridStatus::tasks).orElse(null));
             }
         }
         return store;
@@ -98,17 +95,15 @@ record PoolGridStatus(
             if (!store.reachable() || !Boolean.FALSE.equals(store.inGrid())) {
                 continue;
             }
-            String why =
-                    store.tasks() == null
-                            ? "A member of 0.2 joins once it is upgraded, and a change of members may wait for that; see: holdfast upgrade --check"
-                            : "If that lasts, open ports %d and %d between the members, and see its log"
-                                    .formatted(ComputeGrid.PORT, ComputeGrid.PORT + 1);
             pools.stream()
                     .flatMap(pool -> member(pool, store).stream())
                     .forEach(member ->
                             notes.add(
-                                    "Storage %s is not in its pool's grid, and looks after its own store. %s"
-                                            .formatted(member.node(), why)));
+                                    "Storage %s is not in its pool's grid, and looks after its own store. If that lasts, open ports %d and %d between the members, and see its log"
+                                            .formatted(
+                                                    member.node(),
+                                                    ComputeGrid.PORT,
+                                                    ComputeGrid.PORT + 1)));
         }
         return notes;
     }

@@ -341,7 +341,8 @@ public final class StatusService {
     }
 
     private static StatusView.Store unreachable(Site where, Endpoint at) {
-        return new StatusView.Store(where.word(), at.toString(), false, -1, -1, -1);
+        return new StatusView.Store(
+                where.word(), at.toString(), false, -1, -1, -1, -1, null, null, null);
     }
 
     private List<StatusView.Store> stores(StateQueries queries) {
@@ -385,7 +386,10 @@ public final class StatusService {
                     s.frameBytes(),
                     s.frames(),
                     s.freeBytes(),
-                    s.streams() == 0 ? -1 : s.streams());
+                    s.streams() == 0 ? -1 : s.streams(),
+                    null,
+                    null,
+                    null);
         } catch (RemoteException e) {
             return unreachable(where, endpoint);
         }

@@ -39,22 +39,6 @@ class BoundedFileListingTest {
     }
 
     @Test
-    void aTimeIsToldInMicrosecondsAndInNanoseconds() {
-        ListEntry.Builder entry = entry(3).toBuilder().setMtimeExtraNanos(789);
-        List<EntryView> listed =
-                all(
-                        Stream.of(123_456L, -1L, Long.MAX_VALUE)
-                                .map(micros -> entry.setMtimeMicros(micros).build())
-                                .iterator());
-        assertThat(listed)
-                .extracting(EntryView::mtimeMicros)
-                .containsExactly(123_456L, -1L, Long.MAX_VALUE);
-        assertThat(listed)
-                .extracting(EntryView::mtimeNanos)
-                .containsExactly(123_456_789L, -211L, Long.MAX_VALUE);
-    }
-
-    @Test
     void whatCountsIsTheTextThatAnEntryBecomes() {
         ListEntry spelledLong =
                 entry(3).toBuilder().setLinkTarget(ByteString.copyFrom(new byte[600_000])).build();

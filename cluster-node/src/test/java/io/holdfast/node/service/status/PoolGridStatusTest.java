@@ -33,7 +33,7 @@ class PoolGridStatusTest {
     @Test
     void thoseOutsideTheLargestGridAreNamedIfTheyAnswer() {
         List<PoolMap.Member> members =
-                Stream.of("apart", "b", "c", "old", "dead")
+                Stream.of("apart", "b", "c", "dead")
                         .map(node -> new PoolMap.Member(node, at(node)))
                         .toList();
         List<PoolResource> pools =
@@ -47,12 +47,9 @@ class PoolGridStatusTest {
                         Map.of(
                                 at("apart"), sees("apart"),
                                 at("b"), sees("b", "c"),
-                                at("c"), sees("b", "c"),
-                                at("old"),
-                                        CompletableFuture.completedFuture(
-                                                Optional.of(StandingReply.getDefaultInstance()))));
+                                at("c"), sees("b", "c")));
         List<StatusView.Store> stores =
-                Stream.of("apart", "b", "c", "old", "dead", "lone")
+                Stream.of("apart", "b", "c", "dead", "lone")
                         .map(node ->
                                 new StatusView.Store(
                                         "local",
@@ -60,21 +57,20 @@ class PoolGridStatusTest {
                                         !node.equals("dead"),
                                         0,
                                         0,
-                                        0))
+                                        0,
+                                        -1,
+                                        null,
+                                        null,
+                                        null))
                         .map(status::withGridStatus)
                         .toList();
 
         assertThat(stores)
                 .extracting(StatusView.Store::inGrid)
-                .containsExactly(false, true, true, false, false, null);
+                .containsExactly(false, true, true, false, null);
         assertThat(stores.getFirst().tasks()).containsExactly(new StatusView.Task("scrub", 1, 4));
         assertThat(PoolGridStatus.notes(pools, stores))
-                .satisfiesExactly(
-                        note ->
-                                assertThat(note)
-                                        .contains("Storage apart is not in", "9874 and 9875"),
-                        note ->
-                                assertThat(note)
-                                        .contains("Storage old is not in", "upgrade --check"));
+                .satisfiesExactly(note ->
+                        assertThat(note).contains("Storage apart is not in", "9874 and 9875"));
     }
 }

@@ -18,6 +18,7 @@ import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Retention;
+import io.holdfast.standard.Rights;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
@@ -278,7 +279,8 @@ public final class ClusterFolderCreator {
                                         .plus(MEMBER_VALIDITY)
                                         .truncatedTo(ChronoUnit.SECONDS)
                                         .toString(),
-                                operator)
+                                operator,
+                                Rights.ADMINISTRATOR)
                         .toResource(newId()));
         UUID domain = UUID.randomUUID();
         resources.add(

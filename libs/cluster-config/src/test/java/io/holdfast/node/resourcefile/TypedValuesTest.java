@@ -53,7 +53,7 @@ class TypedValuesTest {
                     POLICY | rpo | P1D | 1d
                     POLICY | quota | 1.5TB | 1500GB
                     POLICY | quota | 500\u00a0gb | 500GB
-                    POLICY | quota | 1.1TiB | 1209462790kB
+                    POLICY | quota | 1.1TiB | 1209462790553
                     POLICY | quota | 1PB | 1000TB
                     POLICY | quota | 500 GiB | 500GiB
                     ALERT | tls | STARTTLS | starttls

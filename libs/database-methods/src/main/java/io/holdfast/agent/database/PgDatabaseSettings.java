@@ -22,7 +22,7 @@ final class PgDatabaseSettings {
     /** Run with {@code psql --set db=NAME} after the load. */
     private static final String SCRIPT_FILE = "database.sql";
 
-    /** Holds the options of {@code CREATE DATABASE}. Release 0.2 writes and reads only the {@link #LEGACY_NOTE_KEYS}. */
+    /** Holds the options of {@code CREATE DATABASE}. Backups of release 0.2 have only the {@link #LEGACY_NOTE_KEYS}. */
     private static final String DEFINITION_FILE = "database.json";
 
     private static final List<String> LEGACY_NOTE_KEYS =
@@ -118,8 +118,6 @@ final class PgDatabaseSettings {
                 new PgClientRunner(postgres.server(), postgres.version(), database)
                         .queryJson(monitor, DEFINITION_QUERY);
         dump.add(DEFINITION_FILE, definition.value().print().getBytes(UTF_8));
-        LEGACY_NOTE_KEYS.forEach(key ->
-                definition.optional(key).ifPresent(value -> dump.addNote(key, value.string())));
         for (String role :
                 postgres.sql(monitor, expandQuery(SKIPPED_ROLES_QUERY, database))
                         .lines()

@@ -18,7 +18,7 @@ import java.util.List;
  * {@code pg_dump} has none. A restore creates the missing ones, without passwords, and alters none that exists.
  */
 final class PgRoles {
-    /** Holds only the role names, for compatibility with release 0.2. */
+    /** Backups of release 0.2 have only this file, with the roles' names. */
     private static final String NAMES_FILE = "roles.json";
 
     private static final String DETAILS_FILE = "role-details.json";
@@ -96,8 +96,6 @@ final class PgRoles {
                 postgres.queryJson(
                         dump.monitor(), PgDatabaseSettings.expandQuery(ROLES_QUERY, database));
         dump.add(DETAILS_FILE, roles.value().print().getBytes(UTF_8));
-        List<String> names = roles.list().stream().map(role -> role.string("name")).toList();
-        dump.add(NAMES_FILE, Json.strings(names).print().getBytes(UTF_8));
         NameListFormat.warnMissing(
                 dump.monitor(),
                 "The server-wide settings of these roles are skipped, as they have more than 64 KiB: %s",

@@ -7,7 +7,6 @@ import io.holdfast.agent.proto.v1.PutReply;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
-import io.holdfast.chunk.PaddingFrame;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.storage.client.ParsedPutRequest;
@@ -274,10 +273,6 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
             Frame.Header header;
             try {
                 header = Frame.parse(frames.buffer, frames.offset(i), frames.length(i));
-                if (isAgent && PaddingFrame.isPadding(header)) {
-                    // The other site would drop it, and never have this backup whole.
-                    throw new StoreException.Corrupt("Not a frame: its domain is that of filler");
-                }
             } catch (StoreException.Corrupt e) {
                 banJob(session, String.valueOf(e.getMessage()));
                 throw e;

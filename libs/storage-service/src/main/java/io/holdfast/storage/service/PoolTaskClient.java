@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The leader's client for one task of a pool. It hands the order to the first member whose grid takes it. A store for which that
- * grid does not answer must be asked directly: one outside the grid, one of 0.2, or one outside any pool. Blocking; thread-safe.
+ * grid does not answer must be asked directly: one outside the grid, or one outside any pool. Blocking; thread-safe.
  */
 public final class PoolTaskClient {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(4);

@@ -3,10 +3,8 @@ package io.holdfast.storage.service;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientVisibleFrames;
-import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.FrameRepairer;
-import io.holdfast.chunk.PaddingFrame;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.PoolShareVerifier;
 import java.io.IOException;
@@ -83,9 +81,7 @@ interface SessionScopedStore {
 
             @Override
             public void append(byte[] frame, int offset, int length) throws IOException {
-                if (!PaddingFrame.isPadding(Frame.parse(frame, offset, length))) {
-                    var _ = store.append(session, frame, offset, length);
-                }
+                var _ = store.append(session, frame, offset, length);
             }
 
             @Override

@@ -70,13 +70,6 @@ class FolderStorageTest extends StorageContract {
 
     /** The other site would drop it, so no piece that names it could ever be shipped. */
     @Test
-    void anAgentSendsNoFiller() throws Exception {
-        byte[] filler = TestFrames.filler();
-        assertThat(putting(request(backup(agent()), filler))).isEqualTo(ErrorDetail.Code.CORRUPT);
-        assertThat(store.holds(TestFrames.id(filler))).isFalse();
-    }
-
-    @Test
     void whatWasAppendedBeforeARefusalIsSynced() throws Exception {
         AtomicInteger appended = new AtomicInteger();
         store.onAppend =
@@ -157,20 +150,6 @@ class FolderStorageTest extends StorageContract {
         assertThat(came).isEqualTo(content.subList(0, 61));
     }
 
-    @Test
-    void fillerFromTheOtherSiteIsAcknowledgedAndDropped() throws Exception {
-        StorageClient node = client(PeerIdentity.STORAGE_ROLE, "d1");
-        byte[] chunk = TestFrames.data(1, 100);
-        putAll(
-                node,
-                node.openReplicationSession(new UUID(8, 9)),
-                List.of(TestFrames.filler(), chunk));
-        assertThat(store.inventory())
-                .extracting(ChunkStore.TailEntry::id)
-                .containsExactly(TestFrames.id(chunk));
-    }
-
-    /** A shipper of 0.2 waits for ever where it is told that nothing is spare. */
     @Test
     void theStatusTellsNothingOfSpareRoom() {
         var reply =

@@ -8,8 +8,6 @@ import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -82,12 +80,5 @@ final class TestFrames {
                                 KEYS)
                         .frame();
         return new Piece(frames, node.frame(), header);
-    }
-
-    /** The padding that a shipper of release 0.2 sends: a chunk of the domain "holdfast filler!". */
-    public static byte[] filler() {
-        byte[] frame = data(0, 100);
-        ByteBuffer.wrap(frame).put(8, "holdfast filler!".getBytes(StandardCharsets.US_ASCII));
-        return frame;
     }
 }

@@ -33,7 +33,7 @@ public final class DownloadResponse extends InputStream {
     }
 
     /**
-     * Whether to show download links for this backup. False on 0.2 nodes. True if no node answers, so that clicking shows the
+     * Whether to show download links for this backup. True if no node answers, so that clicking shows the
      * error.
      */
     public static boolean isOffered(BrowseApi api, UUID piece) {

@@ -346,7 +346,7 @@ public final class WalShipping {
                     source);
             startBackup.accept(
                     new Requests.Backup(
-                            client.name(), WalSource.baseOf(source), "full", null, false));
+                            client.name(), WalSource.baseOf(source), "full", null, false, null));
         } else if (!(needsBase && rules.isBaseRunning())
                 && rules.isDue(state.epoch(), clock.instant())) {
             Job job = plan(queries, client, source);

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
@@ -117,7 +118,13 @@ class SurvivorSimulation {
                                 .resource()
                                 .id();
                 cluster.put(
-                        new GroupResource("daily", "nightly", "month", "disk", standInsOnly)
+                        new GroupResource(
+                                        "daily",
+                                        "nightly",
+                                        "month",
+                                        "disk",
+                                        standInsOnly,
+                                        List.of())
                                 .toResource(group));
                 restartClocks();
             }

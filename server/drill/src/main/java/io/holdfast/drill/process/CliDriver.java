@@ -176,7 +176,7 @@ public class CliDriver {
     }
 
     public List<PieceView> pieces() throws CommandFailed {
-        return runJson(new TypeReference<>() {}, "pieces");
+        return runJson(new TypeReference<>() {}, "backups");
     }
 
     public FailoverView failover() throws CommandFailed {

@@ -383,7 +383,10 @@ public final class BackupFreshness {
                 rpo.map(p -> rpo(p, now)).orElse(null),
                 rto.map(BackupFreshness::rto).orElse(null),
                 quota(queries, client, now).orElse(null),
-                ClientView.Facts.of(client.view(), revoked));
+                ClientView.Facts.of(client.view(), revoked),
+                null,
+                null,
+                null);
     }
 
     private static Optional<ClientView.Quota> quota(

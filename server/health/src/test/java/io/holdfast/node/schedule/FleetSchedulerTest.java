@@ -20,6 +20,7 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
 import io.holdfast.replication.state.LegacyReasons;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -60,12 +61,19 @@ class FleetSchedulerTest {
                                     "c" + n,
                                     Endpoint.parse("10.1" + host),
                                     Optional.of(Endpoint.parse("10.2" + host)),
-                                    "/data",
+                                    List.of("/data"),
                                     n % 10 == 9,
                                     "ada",
                                     "main",
                                     "daily",
-                                    Optional.empty())
+                                    Optional.empty(),
+                                    false,
+                                    BackupRules.NONE,
+                                    Optional.empty(),
+                                    false,
+                                    ClientResource.DEFAULT_AWAY_LIMIT,
+                                    false,
+                                    false)
                             .toResource(
                                     Uuid7.of(
                                             OPENS.minus(Duration.ofHours(12)).toEpochMilli(),

@@ -52,7 +52,8 @@ class RpoComplianceTest {
                                         Optional.of(TARGET),
                                         Optional.empty(),
                                         PolicyResource.USUAL_SHRINK,
-                                        Optional.empty())
+                                        Optional.empty(),
+                                        false)
                                 .toResource(new UUID(0x70, 1)));
     }
 

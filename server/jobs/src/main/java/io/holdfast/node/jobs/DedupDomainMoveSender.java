@@ -7,7 +7,6 @@ import io.holdfast.agent.proto.v1.DomainMove;
 import io.holdfast.agent.proto.v1.TellReply;
 import io.holdfast.agent.proto.v1.TellRequest;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
@@ -58,16 +57,6 @@ public final class DedupDomainMoveSender {
         String behind =
                 "The agent of %s lacks the key of dedup domain %s, and makes no backup: "
                         .formatted(client.name(), ClientResource.of(client).domainKey());
-        if (reply.getDomain().isEmpty()) {
-            // A 0.2 agent does not report its domain. It has the new one only if it was enrolled
-            // after the move.
-            return AgentPublicKey.of(client, site)
-                    .flatMap(recorded -> DomainMoveOrderCrypto.slotFor(move, recorded.key()))
-                    .map(_ ->
-                            ApiException.refused(
-                                    behind + "it is older than 0.3",
-                                    "Upgrade the agent, or give it the key with: " + enrol));
-        }
         return reply.getDomain().equals(DomainMoveOrderCrypto.terms(move).getDomain())
                 ? Optional.empty()
                 : Optional.of(

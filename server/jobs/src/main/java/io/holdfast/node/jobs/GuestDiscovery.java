@@ -1,6 +1,5 @@
 package io.holdfast.node.jobs;
 
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.DiscoverReply;
 import io.holdfast.agent.proto.v1.DiscoverRequest;
@@ -93,11 +92,6 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
                                     .build());
         } catch (StatusRuntimeException e) {
             RemoteException error = AgentReportTruncator.wrapError(e);
-            if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-                return DiscoverReply.newBuilder()
-                        .setProblem("The agent is older than release 0.4. Upgrade it")
-                        .build();
-            }
             if (error instanceof RemoteException.Refused) {
                 // The order meets the same refusal, and the runner knows how far to trust it.
                 return DiscoverReply.newBuilder()
@@ -127,8 +121,7 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
 
     private static ApiException notRecorded() {
         return ApiException.refused(
-                "The guests that were found could not be recorded",
-                "See the leader's log; every node needs release 0.4");
+                "The guests that were found could not be recorded", "See the leader's log");
     }
 
     /** @param problems why the job may lack guests */

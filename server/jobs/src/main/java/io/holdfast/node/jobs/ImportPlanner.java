@@ -90,7 +90,11 @@ public final class ImportPlanner {
                 client.catalog(),
                 client.retired(),
                 client.rules(),
-                client.tag());
+                client.tag(),
+                false,
+                ClientResource.DEFAULT_AWAY_LIMIT,
+                false,
+                false);
     }
 
     /** Returns an import's origin as {@code PROGRAM/ID}; empty for any other job. */

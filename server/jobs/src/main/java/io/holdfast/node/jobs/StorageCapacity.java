@@ -8,7 +8,7 @@ import io.holdfast.storage.client.StoreStatus;
  * @param backups the number of streams that it reports; for a pool, the sum over its reachable members
  */
 public record StorageCapacity(int backups, int restores) {
-    /** Assumed for a storage that has not responded, or runs 0.2. */
+    /** Assumed for a storage that has not responded. */
     public static final StorageCapacity UNKNOWN = new StorageCapacity(16, 16);
 
     /** Restore slots do not grow with a pool's size, because each restore reads from all members. */

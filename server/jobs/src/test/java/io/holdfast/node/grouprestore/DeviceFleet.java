@@ -30,6 +30,7 @@ import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Deed;
@@ -165,12 +166,19 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
                 name,
                 address,
                 Optional.empty(),
-                ClientResource.SETTINGS,
+                List.of(ClientResource.SETTINGS),
                 false,
                 "ada",
                 "main",
                 group,
-                Optional.empty());
+                Optional.empty(),
+                false,
+                BackupRules.NONE,
+                Optional.empty(),
+                false,
+                ClientResource.DEFAULT_AWAY_LIMIT,
+                false,
+                false);
     }
 
     /** Builds one more, and records its tag. */

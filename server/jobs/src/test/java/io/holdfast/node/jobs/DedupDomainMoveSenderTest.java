@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Test;
 
 class DedupDomainMoveSenderTest {
     private static final UUID PAYROLL = new UUID(7, 7);
-    private static final TellReply OF_OLD_AGENT = TellReply.getDefaultInstance();
 
     private final PublicKey agent = newKey();
     private final DomainMove move =
@@ -71,12 +70,5 @@ class DedupDomainMoveSenderTest {
                         .build();
         assertThat(failure(agent, reply).orElseThrow())
                 .contains("the signer is revoked", "holdfast client enrol db1 --site local");
-    }
-
-    @Test
-    void anOldAgentMustBeUpgradedOrEnrolledAgain() {
-        assertThat(failure(agent, OF_OLD_AGENT).orElseThrow())
-                .contains("older than 0.3", "Upgrade", "client enrol db1");
-        assertThat(failure(newKey(), OF_OLD_AGENT)).isEmpty();
     }
 }

@@ -28,6 +28,7 @@ import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.wire.WireCodec;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -419,7 +420,13 @@ class JobPlannerTest {
                                 Retention.parse("P30D"),
                                 Optional.of(Retention.parse("P90D")),
                                 false,
-                                PolicyResource.GreenAt.LOCAL)
+                                PolicyResource.GreenAt.LOCAL,
+                                Duration.ZERO,
+                                Optional.empty(),
+                                Optional.empty(),
+                                PolicyResource.USUAL_SHRINK,
+                                Optional.empty(),
+                                false)
                         .toResource(new UUID(0x70, 1)));
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);
         assertThat(JobPlanner.catalogRow(cluster.lookup(), job, 0, Map.of()).expiryMicros())

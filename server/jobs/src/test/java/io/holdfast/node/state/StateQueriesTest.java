@@ -8,6 +8,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
@@ -92,12 +93,19 @@ class StateQueriesTest {
                         "own",
                         Endpoint.parse("127.10.11.24:3456"),
                         Optional.empty(),
-                        "/data",
+                        List.of("/data"),
                         false,
                         "ada",
                         "main",
                         "daily",
-                        Optional.of("elsewhere"));
+                        Optional.of("elsewhere"),
+                        false,
+                        BackupRules.NONE,
+                        Optional.empty(),
+                        false,
+                        ClientResource.DEFAULT_AWAY_LIMIT,
+                        false,
+                        false);
         StateQueries lookup =
                 TestCluster.create()
                         .put(

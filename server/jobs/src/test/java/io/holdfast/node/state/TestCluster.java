@@ -20,6 +20,7 @@ import io.holdfast.replication.state.LogEntryResult;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.ReferentialIntegrity;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Chunking;
@@ -154,12 +155,19 @@ public final class TestCluster {
                 name,
                 Endpoint.parse(address),
                 dr.isEmpty() ? Optional.empty() : Optional.of(Endpoint.parse(dr)),
-                "/data",
+                List.of("/data"),
                 !dr.isEmpty(),
                 "ada",
                 "main",
                 "daily",
-                Optional.empty());
+                Optional.empty(),
+                false,
+                BackupRules.NONE,
+                Optional.empty(),
+                false,
+                ClientResource.DEFAULT_AWAY_LIMIT,
+                false,
+                false);
     }
 
     private static Resource row(String local, String remote, int number) {

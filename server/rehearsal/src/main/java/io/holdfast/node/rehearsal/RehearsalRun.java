@@ -580,7 +580,8 @@ final class RehearsalRun {
                 0,
                 0,
                 0,
-                recordSampleProblems(row, List.of(message)));
+                recordSampleProblems(row, List.of(message)),
+                List.of());
     }
 
     private RehearsalView.Sample verifyFrames(RehearsalSandbox sandbox, CatalogRow row)
@@ -604,7 +605,8 @@ final class RehearsalRun {
                 found.bytes(),
                 found.frames(),
                 (System.nanoTime() - from) / 1_000_000,
-                recordSampleProblems(row, found.problems()));
+                recordSampleProblems(row, found.problems()),
+                List.of());
     }
 
     // ---------------------------------------------------------------- the report

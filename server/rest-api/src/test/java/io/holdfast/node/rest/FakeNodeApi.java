@@ -194,7 +194,16 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                                         null)),
                         List.of(
                                 new StatusView.Store(
-                                        "local", "127.10.11.44:6543", true, 1 << 20, 12, 1L << 40)),
+                                        "local",
+                                        "127.10.11.44:6543",
+                                        true,
+                                        1 << 20,
+                                        12,
+                                        1L << 40,
+                                        -1,
+                                        null,
+                                        null,
+                                        null)),
                         List.of(
                                 new StatusView.CatalogState(
                                         "main", "local", "127.10.11.44:9873", true, 3)),
@@ -217,7 +226,10 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                                         "wrong-identity",
                                         2,
                                         NOON,
-                                        "somebody else answered"))));
+                                        "somebody else answered")),
+                        null,
+                        null,
+                        null));
     }
 
     @Override
@@ -225,7 +237,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
         asked.add("health");
         busy.run();
         return new HealthView(
-                "UP", node, "local", role, "1.local", writable, Map.of("raft", raft), null);
+                "UP", node, "local", role, "1.local", writable, Map.of("raft", raft), null, null);
     }
 
     @Override
@@ -288,6 +300,10 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                                         "idle",
                                         null,
                                         null,
+                                        null,
+                                        null,
+                                        null,
+                                        null,
                                         null))
                         .toList());
     }
@@ -313,7 +329,9 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                         sum,
                         sum,
                         sum,
-                        "nmlb");
+                        "nmlb",
+                        null,
+                        null);
         return answer(
                 "history",
                 new HistoryView(
@@ -534,8 +552,8 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
         return answer(
                 "ls " + request,
                 List.of(
-                        new EntryView("docs", "directory", 0755, 1, 2, 0, 0, null),
-                        new EntryView("docs/ä b", "symlink", 0777, 1, 2, 5, 3, "x y")));
+                        new EntryView("docs", "directory", 0755, 1, 2, 0, 0, null, null, null),
+                        new EntryView("docs/ä b", "symlink", 0777, 1, 2, 5, 3, "x y", null, null)));
     }
 
     private static LossLedgerView ledger() {
@@ -1026,11 +1044,27 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                                 4096,
                                 17,
                                 40,
+                                List.of(),
                                 List.of())),
                 List.of(),
                 List.of("no agent that holds its key answers"),
                 true,
                 null);
+    }
+
+    @Override
+    public Saved<Marking> mark(Marking request) {
+        throw ApiException.notFound("The fake node has no marks", "Ask another node");
+    }
+
+    @Override
+    public Saved<Confirmation> confirm(Confirmation request) {
+        throw ApiException.notFound("The fake node has no machines", "Ask another node");
+    }
+
+    @Override
+    public FrameList frames(FrameRequest request) {
+        throw ApiException.notFound("The fake node has no frames", "Ask another node");
     }
 
     @Override

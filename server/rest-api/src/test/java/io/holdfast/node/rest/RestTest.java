@@ -16,7 +16,6 @@ import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StepView;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.standard.Endpoint;
@@ -359,27 +358,6 @@ class RestTest {
         answer = raw("GET", "/api/v1/resolve?identifier=%3Fx", "");
         assertThat(answer.statusCode()).isEqualTo(400);
         assertThat(answer.body()).contains("at position 0");
-    }
-
-    @Test
-    void fieldsOfTheFirstReleaseAreServedBesideTheNewOnes() throws Exception {
-        List<StatusView.Need> before = NODE.needs;
-        NODE.needs =
-                List.of(new StatusView.Need("rpo", "site dr", "RPO AT RISK", "holdfast status"));
-        try {
-            for (HttpResponse<String> answer :
-                    List.of(
-                            raw("GET", "/api/v1/status", ""),
-                            raw("POST", "/api/v1/ack-policy", "{\"policy\":\"availability\"}"),
-                            raw("POST", "/api/v1/failover/automatic", "{\"on\":false}"))) {
-                assertThat(answer.body()).contains("\"warnings\":[\"RPO AT RISK\"", "\"needs\":[");
-            }
-        } finally {
-            NODE.needs = before;
-        }
-        assertThat(raw("GET", "/api/v1/pieces/" + FakeNodeApi.PIECE + "/entries", "").body())
-                .contains("\"mtimeMicros\":5,", "\"mtimeNanos\":5000");
-        assertThat(raw("GET", "/api/v1/openapi.yml", "").body()).contains("mtimeNanos");
     }
 
     @Test

@@ -140,7 +140,7 @@ class SignedRequestTest {
     void whatAnOperatorSignedIsSentOnAndCarriesItsName() {
         try (HttpClient http = TestPki.patient(ADA)) {
             NodeApi asked = client(http, ADA, d1);
-            asked.expire(new Requests.Expire(List.of(FakeNodeApi.PIECE), null, "old"));
+            asked.expire(new Requests.Expire(List.of(FakeNodeApi.PIECE), null, "old", null));
             asked.deleteResource(new UUID(1, 2));
             asked.collect();
             asked.gc();

@@ -111,7 +111,8 @@ class CommandPageControllerTest {
                 false,
                 false,
                 0,
-                0);
+                0,
+                null);
     }
 
     @AfterAll

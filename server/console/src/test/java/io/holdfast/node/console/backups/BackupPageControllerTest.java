@@ -147,7 +147,9 @@ class BackupPageControllerTest {
                 null,
                 null,
                 null,
-                "");
+                "",
+                null,
+                null);
     }
 
     @Test

@@ -158,7 +158,8 @@ class DisasterPagesTest {
                                             sites,
                                             List.of(
                                                     new StatusView.Store(
-                                                            site, "h:1", false, -1, -1, -1)),
+                                                            site, "h:1", false, -1, -1, -1, -1,
+                                                            null, null, null)),
                                             List.of())
                                     .headline()
                                     .title())
@@ -256,7 +257,8 @@ class DisasterPagesTest {
                         false,
                         false,
                         0,
-                        0));
+                        0,
+                        null));
     }
 
     private static StandingView.Side side(String site, String roles) {

@@ -86,7 +86,16 @@ class OverviewPageTest {
                                 .toList(),
                         List.of(
                                 new StatusView.Store(
-                                        "dr", "", answering.contains("store"), 1, 1, 1)),
+                                        "dr",
+                                        "",
+                                        answering.contains("store"),
+                                        1,
+                                        1,
+                                        1,
+                                        -1,
+                                        null,
+                                        null,
+                                        null)),
                         List.of(),
                         List.of(),
                         0,
@@ -94,7 +103,10 @@ class OverviewPageTest {
                         null,
                         null,
                         List.of(),
-                        List.of());
+                        List.of(),
+                        null,
+                        null,
+                        null);
         OverviewPage page =
                 new OverviewPage(
                         status,
@@ -140,7 +152,9 @@ class OverviewPageTest {
                 Outcomes.NONE,
                 Outcomes.NONE,
                 Outcomes.NONE,
-                "");
+                "",
+                null,
+                null);
     }
 
     @Test

@@ -165,7 +165,8 @@ class RestoreStepsTest {
                 HOME,
                 path,
                 "",
-                Collections.nCopies(entries, new EntryView("a/a", "file", 0, 0, 0, 0, 0, null)),
+                Collections.nCopies(
+                        entries, new EntryView("a/a", "file", 0, 0, 0, 0, 0, null, null, null)),
                 skip,
                 List.of(),
                 List.of(),

@@ -148,6 +148,10 @@ class SetupTest {
                                 null,
                                 new ClientView.Rpo("3h", 60, held, 720, null),
                                 null,
+                                null,
+                                null,
+                                null,
+                                null,
                                 null)));
     }
 
