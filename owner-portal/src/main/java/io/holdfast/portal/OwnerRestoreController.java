@@ -1,7 +1,6 @@
 package io.holdfast.portal;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FindApi;
@@ -11,6 +10,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.api.Saved;
 import io.holdfast.standard.JobKind;
 import io.holdfast.standard.Overwrite;
@@ -195,12 +195,8 @@ public class OwnerRestoreController {
     /** Lists the backups to choose from. After ransomware the last clean one is preselected, as owners cannot ask for it. */
     private static RestorePointChoices backupChoices(PortalRequest request, UUID client) {
         var filter = new Requests.PieceFilter(client.toString(), MAX_BACKUPS);
-        BackupQuery query = BackupQuery.at(request.now()).whole();
-        RestorePointChoices backups =
-                RestorePointChoices.fetch(request.api()::listPieces, filter, query);
-        return backups.preselected().filter(candidate -> !candidate.facts().isClean()).isEmpty()
-                ? backups
-                : RestorePointChoices.fetch(request.api()::listPieces, filter, query.clean());
+        return RestorePointChoices.fetch(
+                request.api()::listPieces, filter, "", Unclean.REFUSE, request.now());
     }
 
     private static Choice readChoice(PortalRequest request, UUID id) {

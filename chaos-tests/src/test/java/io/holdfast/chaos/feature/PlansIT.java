@@ -236,7 +236,7 @@ class PlansIT {
                         cluster.holdfast
                                 .execute("plan", "run", "shop", "--at", "2020-01-01", "--yes")
                                 .err())
-                .contains("no suitable backup of crit");
+                .contains("Client crit has no backup of");
         assertThat(cluster.folder.resolve("hooks.log")).doesNotExist();
 
         cluster.sh("touch stop.fails");

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
@@ -113,17 +114,18 @@ class WalShippingIT {
         cluster.await(() -> spared(field), moment -> moment.filter(now::isBefore).isPresent());
     }
 
+    private static final String NO_MOMENT = "";
+
     /** Restores the server, starts the copy, and asks it. */
     private static String restored(Object until, String parameters, String query) throws Exception {
         Path copy = home.resolve("copy" + ++restores);
-        cluster.says(
-                0,
-                "restore",
-                SOURCE,
-                "--until",
-                until.toString(),
-                "--target",
-                "pgbase://" + copy + parameters);
+        List<String> words =
+                new ArrayList<>(
+                        List.of("restore", SOURCE, "--target", "pgbase://" + copy + parameters));
+        if (!until.equals(NO_MOMENT)) {
+            words.addAll(List.of("--until", until.toString()));
+        }
+        cluster.says(0, words.toArray(String[]::new));
         Files.deleteIfExists(copy.resolve(".s.PGSQL.5432.lock")); // of a stand-in that still runs
         serve("copy" + restores, copy, copy);
         return sql(copy, query);
@@ -178,7 +180,7 @@ class WalShippingIT {
                 "restore",
                 SOURCE,
                 "--until",
-                "latest",
+                first.toString(),
                 "--dry-run",
                 "--target",
                 "pgbase:///nowhere");
@@ -214,7 +216,7 @@ class WalShippingIT {
         assertThat(walJobs())
                 .anyMatch(job -> job.message().contains("when its job was interrupted"));
         assertThat(namesAt(beforeKill)).isEqualTo("a c d");
-        assertThat(namesAt("latest")).isEqualTo("a c d e");
+        assertThat(namesAt(NO_MOMENT)).isEqualTo("a c d e");
     }
 
     @Test

@@ -39,6 +39,7 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OwnerApi.Writing;
 import io.holdfast.node.api.PieceApi.FrameRequest;
 import io.holdfast.node.api.PlanApi;
+import io.holdfast.node.api.RestorePointApi;
 import io.holdfast.node.service.routing.LeaderRouter;
 import java.util.List;
 import java.util.Map;
@@ -130,6 +131,10 @@ public final class CallPolicies {
                         PREFER_LEADER,
                         withHandlerIfLimited(VIEW, ScopedViews::listPieces)),
                 unaudited("piece", PREFER_LEADER, forBackup(VIEW)),
+                unaudited(
+                        "restorePoint",
+                        PREFER_LEADER,
+                        forClient(RESTORE, RestorePointApi.Wish::client)),
                 audited("ls", PREFER_LEADER, withHandlerIfLimited(RESTORE, ScopedCalls::ls))
                         .as("list files")
                         .when(Audit.IF_FORBIDDEN),

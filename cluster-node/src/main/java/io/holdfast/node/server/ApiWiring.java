@@ -25,6 +25,7 @@ import io.holdfast.node.service.backups.JobSearch;
 import io.holdfast.node.service.backups.JobService;
 import io.holdfast.node.service.backups.LifetimeService;
 import io.holdfast.node.service.backups.PieceService;
+import io.holdfast.node.service.backups.RestorePointService;
 import io.holdfast.node.service.backups.StorageAdminService;
 import io.holdfast.node.service.backups.StoreVerifyService;
 import io.holdfast.node.service.enrolment.CertificateManager;
@@ -125,6 +126,7 @@ final class ApiWiring {
                         clock));
         apis.add(services.fileSearch);
         apis.add(services.plans);
+        apis.add(new RestorePointService(router::queries, pieces, jobs.wal::status, clock));
         apis.add(new BrowseService(router::queries, router, core.rpcClients, pieces));
         apis.add(new ImportService(router::queries, jobService, jobs.runner, certificates, clock));
         apis.add(new GroupRestoreService(router, stateStore, pieces, clock));

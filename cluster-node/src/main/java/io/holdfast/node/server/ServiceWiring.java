@@ -275,7 +275,8 @@ final class ServiceWiring {
                         jobs.runner,
                         jobs.progressTracker,
                         jobService::openBackup,
-                        jobs.wal::isAdoptionPending,
+                        jobs.wal::status,
+                        pieces::ls,
                         request -> wholeApi.get().switchover(request),
                         audit,
                         clock);

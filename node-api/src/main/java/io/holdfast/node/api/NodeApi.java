@@ -30,4 +30,5 @@ public interface NodeApi
                 MethodApi,
                 OwnerApi,
                 PeopleApi,
-                PlanApi {}
+                PlanApi,
+                RestorePointApi {}

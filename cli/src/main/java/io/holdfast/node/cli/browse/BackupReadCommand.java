@@ -5,6 +5,7 @@ import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.CatalogOmissions;
 import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.cli.selection.BackupSelection;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CommandOutput;
@@ -29,6 +30,9 @@ abstract class BackupReadCommand implements Callable<Integer> {
     static final String AT_HELP =
             "As it was then: yesterday, 2026-12-19, '2026-12-19 14:30', 3h or 2d ago.";
 
+    static final String LAST_CLEAN_HELP =
+            "Use the newest backup that is neither suspect nor bad. Without this, such a backup is refused.";
+
     @Mixin private BackupReadOptions readOptions = new BackupReadOptions();
     @Mixin private CommonOptions options = new CommonOptions();
 
@@ -51,9 +55,14 @@ abstract class BackupReadCommand implements Callable<Integer> {
 
     /** Finds a backup, and prints which one was selected. */
     static BackupSelection selectBackup(
-            BackupReader backups, String text, @Nullable String at, CommandOutput output)
+            BackupReader backups,
+            String text,
+            @Nullable String at,
+            boolean lastClean,
+            CommandOutput output)
             throws IOException {
-        BackupSelection choice = backups.find(text, at, output::note);
+        BackupSelection choice =
+                backups.find(text, at, lastClean ? Unclean.SKIP : Unclean.REFUSE, output::note);
         choice.print(output);
         return choice;
     }

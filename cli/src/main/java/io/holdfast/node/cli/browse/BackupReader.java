@@ -13,8 +13,10 @@ import io.holdfast.chunk.RecoveryKey;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.cli.selection.BackupSelection;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
@@ -84,9 +86,9 @@ final class BackupReader implements Closeable {
      * Like {@link BackupSource#find}, but skips imported backups that lack the path. Their listed sources may be mere parents
      * of what they contain, and a bare store does not list sources at all.
      */
-    BackupSelection find(String text, @Nullable String at, Consumer<String> note)
+    BackupSelection find(String text, @Nullable String at, Unclean unclean, Consumer<String> note)
             throws IOException {
-        BackupSelection first = source.find(text, at);
+        BackupSelection first = source.find(text, at, unclean);
         if (!first.isNamedByClient(text) || !isImportWithoutPath(first)) {
             return first;
         }
@@ -103,8 +105,9 @@ final class BackupReader implements Closeable {
                                 others.stream(),
                                 first.absolutePath(),
                                 at,
+                                unclean,
                                 _ -> {});
-            } catch (CliException noOther) {
+            } catch (ApiException noOther) {
                 return first;
             }
         }

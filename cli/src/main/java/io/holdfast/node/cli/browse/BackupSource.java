@@ -5,6 +5,7 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.RecoveryKey;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.cli.selection.BackupSelection;
 import java.io.Closeable;
 import java.io.IOException;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Where a command finds backups and their frames: a cluster, or bare stores. */
 interface BackupSource extends Closeable {
     /** See {@link BackupSelection#find}. */
-    BackupSelection find(String text, @Nullable String at);
+    BackupSelection find(String text, @Nullable String at, Unclean unclean);
 
     /** Returns the backups of a client, given by name or id, or of all clients for null; newest first. */
     List<PieceView> listBackups(@Nullable String client);

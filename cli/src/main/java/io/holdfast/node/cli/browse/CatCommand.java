@@ -69,6 +69,9 @@ public final class CatCommand extends BackupReadCommand {
     @Option(names = "--at", paramLabel = "TIME", description = AT_HELP)
     private @Nullable String at;
 
+    @Option(names = "--last-clean", description = LAST_CLEAN_HELP)
+    private boolean lastClean;
+
     @Option(
             names = "--archive",
             paramLabel = "FORMAT",
@@ -92,7 +95,7 @@ public final class CatCommand extends BackupReadCommand {
 
     @Override
     int run(BackupReader backups, CommandOutput output) throws IOException {
-        BackupSelection choice = selectBackup(backups, backupSpec, at, output);
+        BackupSelection choice = selectBackup(backups, backupSpec, at, lastClean, output);
         PieceReader piece = backups.open(choice.piece());
         List<String> paths = choice.resolveIncludes(List.of());
         int omissions = warnOfOmissions(choice.piece(), piece, paths, output);

@@ -8,6 +8,7 @@ import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.PieceApi;
 import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.cli.selection.BackupSelection;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
@@ -32,8 +33,8 @@ final class ClusterBackups implements BackupSource {
     }
 
     @Override
-    public BackupSelection find(String text, @Nullable String at) {
-        return BackupSelection.find(cluster, text, at);
+    public BackupSelection find(String text, @Nullable String at, Unclean unclean) {
+        return BackupSelection.find(cluster, text, at, unclean);
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.holdfast.agent.tree.TreeDiff;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.common.PathEscaper;
 import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.cli.selection.BackupSelection;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
@@ -128,10 +129,11 @@ public final class DiffCommand extends BackupReadCommand {
 
     private BackupSelection select(BackupSource source, @Nullable String timeOrId) {
         if (timeOrId == null || !ID_PATTERN.matcher(timeOrId).matches()) {
-            return source.find(backupSpec, timeOrId);
+            return source.find(backupSpec, timeOrId, Unclean.TAKE);
         }
         int colon = backupSpec.indexOf(':');
-        return source.find(timeOrId + (colon < 0 ? "" : backupSpec.substring(colon)), null);
+        return source.find(
+                timeOrId + (colon < 0 ? "" : backupSpec.substring(colon)), null, Unclean.TAKE);
     }
 
     private BackupSelection previousBackup(BackupSource source, BackupSelection newer) {
@@ -149,7 +151,7 @@ public final class DiffCommand extends BackupReadCommand {
                     "See: holdfast backups --client " + newer.piece().clientName());
         }
         return BackupSelection.newest(
-                newer.piece().clientName(), earlier.stream(), path, null, _ -> {});
+                newer.piece().clientName(), earlier.stream(), path, null, Unclean.TAKE, _ -> {});
     }
 
     private static String describe(PieceView backup) {

@@ -48,6 +48,9 @@ public final class ExtractCommand extends BackupReadCommand {
     @Option(names = "--at", paramLabel = "TIME", description = AT_HELP)
     private @Nullable String at;
 
+    @Option(names = "--last-clean", description = LAST_CLEAN_HELP)
+    private boolean lastClean;
+
     @Option(
             names = "--target",
             required = true,
@@ -89,7 +92,7 @@ public final class ExtractCommand extends BackupReadCommand {
 
     @Override
     int run(BackupReader backups, CommandOutput output) throws Exception {
-        BackupSelection choice = selectBackup(backups, backupSpec, at, output);
+        BackupSelection choice = selectBackup(backups, backupSpec, at, lastClean, output);
         BackupReader.Unlocked backup = backups.unlock(choice.piece());
         PieceReader piece = backups.open(choice.piece());
         int omissions =

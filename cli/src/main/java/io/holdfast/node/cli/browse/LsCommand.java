@@ -3,6 +3,7 @@ package io.holdfast.node.cli.browse;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.cli.jobs.ReadGrantIssuer;
 import io.holdfast.node.cli.selection.BackupSelection;
 import io.holdfast.node.cli.support.ApiCommand;
@@ -68,7 +69,7 @@ public final class LsCommand extends ApiCommand {
     @Override
     public int runLocally(CommandOutput output) throws Exception {
         try (BackupReader backups = readOptions.local.open(options, output)) {
-            BackupSelection choice = backups.find(backupSpec, at, output::note);
+            BackupSelection choice = backups.find(backupSpec, at, Unclean.TAKE, output::note);
             printEntries(
                     backups.listEntries(choice.piece(), path(choice), recursive),
                     path(choice),

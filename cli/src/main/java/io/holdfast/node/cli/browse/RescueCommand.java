@@ -7,6 +7,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.cli.enrolment.AgentEnroller;
 import io.holdfast.node.cli.enrolment.InvitationIssuer;
 import io.holdfast.node.cli.enrolment.InviteExpiryOption;
@@ -190,9 +191,11 @@ public final class RescueCommand extends ApiCommand {
                             .formatted(any.clientName()));
         }
         BackupSelection choice =
-                lastClean
-                        ? BackupSelection.lastClean(cluster, name + ":" + source, at)
-                        : BackupSelection.find(cluster, name + ":" + source, at);
+                BackupSelection.find(
+                        cluster,
+                        name + ":" + source,
+                        at,
+                        lastClean ? Unclean.SKIP : Unclean.REFUSE);
         if (choice.piece().lacks().contains(source)) {
             throw CliException.failed(
                     "The rescue image of backup %s could not be built."

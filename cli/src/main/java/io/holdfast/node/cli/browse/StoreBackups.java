@@ -9,6 +9,7 @@ import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.chunk.folder.BucketRecovery;
 import io.holdfast.common.UnreadableFileExplainer;
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupLabel;
 import io.holdfast.node.api.BackupMark;
@@ -16,11 +17,11 @@ import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.cli.selection.BackupSelection;
 import io.holdfast.node.cli.spi.RecoveryRunner;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CommandOutput;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.DomainKeyOpener;
 import io.holdfast.node.init.StoreKeysFile;
@@ -233,7 +234,7 @@ final class StoreBackups implements BackupSource {
     }
 
     @Override
-    public BackupSelection find(String text, @Nullable String at) {
+    public BackupSelection find(String text, @Nullable String at, Unclean unclean) {
         List<String> parts = Splitter.on(':').limit(2).splitToList(text);
         String name = parts.getFirst();
         String path = parts.size() == 1 ? "" : parts.getLast();
@@ -241,17 +242,17 @@ final class StoreBackups implements BackupSource {
                 || all().stream().anyMatch(backup -> belongsTo(backup, name))) {
             try {
                 return BackupSelection.newest(
-                        name, listBackups(name).stream(), path, at, output::note);
-            } catch (CliException e) {
-                throw e.exitCode() == ExitCode.FAILED
-                        ? CliException.failed(String.valueOf(e.getMessage()), LIST_BACKUPS_HINT)
+                        name, listBackups(name).stream(), path, at, unclean, output::note);
+            } catch (ApiException e) {
+                throw e.kind() == ApiException.Kind.NOT_FOUND
+                        ? CliException.failed(e.getMessage() + ".", LIST_BACKUPS_HINT)
                         : e;
             }
         }
         PieceView backup =
                 BackupSelection.findUniqueByPrefix(name, all().stream())
                         .orElseThrow(() -> notFound(name + ", and no client of that name"));
-        return BackupSelection.ofExplicitId(backup, name, at).withPath(path);
+        return BackupSelection.ofExplicitId(backup, name, at, unclean).withPath(path);
     }
 
     @Override

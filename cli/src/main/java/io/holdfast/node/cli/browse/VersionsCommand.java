@@ -4,6 +4,7 @@ import io.holdfast.agent.files.PieceListingJob;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.cli.selection.BackupSelection;
 import io.holdfast.node.cli.support.ApiCommand;
 import io.holdfast.node.cli.support.CliException;
@@ -91,7 +92,8 @@ public final class VersionsCommand extends ApiCommand {
     @Override
     public int runLocally(CommandOutput output) throws Exception {
         try (BackupReader backups = readOptions.local.open(options, output)) {
-            String client = backups.source().find(file, null).piece().client().toString();
+            String client =
+                    backups.source().find(file, null, Unclean.TAKE).piece().client().toString();
             return printVersions(
                     BackupSelection.containing(backups.listBackups(client).stream(), path()),
                     choice -> {

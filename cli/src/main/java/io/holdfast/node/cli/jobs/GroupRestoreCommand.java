@@ -5,7 +5,6 @@ import io.holdfast.agent.orders.GroupRestoreOrderCrypto;
 import io.holdfast.agent.proto.v1.SettingsDocument;
 import io.holdfast.chunk.Reference;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
 import io.holdfast.node.api.GroupRestoreApi.GroupPlan;
@@ -18,6 +17,7 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.selection.BackupSelection;
 import io.holdfast.node.cli.support.ApiCommand;
@@ -277,9 +277,18 @@ public final class GroupRestoreCommand extends ApiCommand {
                 PagedPieceFetcher.stream(
                         device.id().toString(),
                         filter -> cluster.readNewest(true, api -> api.pieces(filter)));
-        return BackupQuery.at(Instant.now())
-                .newest(backups.filter(usable))
-                .orElseThrow(() -> noBackupError(device.name(), at));
+        try {
+            return BackupSelection.newest(
+                            device.name(),
+                            backups.filter(usable),
+                            "",
+                            null,
+                            Unclean.REFUSE,
+                            _ -> {})
+                    .piece();
+        } catch (ApiException e) {
+            throw e.kind() == ApiException.Kind.NOT_FOUND ? noBackupError(device.name(), at) : e;
+        }
     }
 
     /** Suggests a new backup only without {@code --at}, since it could not match an earlier time. */

@@ -3,8 +3,9 @@ package io.holdfast.node.cli.jobs;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.cli.selection.BackupSelection;
-import io.holdfast.node.cli.selection.PitrBackupSelector;
+import io.holdfast.node.cli.selection.RestoreChoice;
 import io.holdfast.node.cli.support.ApiCommand;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
@@ -15,6 +16,7 @@ import io.holdfast.node.cli.support.TimeOptions;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.WalSource;
@@ -72,15 +74,14 @@ public final class RestoreCommand extends ApiCommand {
     @Option(
             names = "--last-clean",
             description =
-                    "After ransomware: use the client's newest backup that is neither suspect nor bad.")
+                    "After ransomware: use the client's newest backup that is neither suspect nor bad. Without this, such a backup is refused.")
     private boolean lastClean;
 
     @Option(
             names = "--until",
             paramLabel = "TIME",
             description =
-                    "Point-in-time restore of a database with kept logs: everything"
-                            + " committed before this time. With shipped WAL also: latest.")
+                    "Point-in-time restore of a database with kept logs: everything committed before this time. Default: latest, the newest stored state.")
     private @Nullable String until;
 
     @Option(
@@ -170,22 +171,19 @@ public final class RestoreCommand extends ApiCommand {
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) throws Exception {
-        if (until != null && at != null) {
+        Optional<Instant> moment = moment();
+        boolean replays = until != null || moment.isPresent();
+        if (replays && at != null) {
             throw CliException.usage(
                     "--at and --until cannot be combined.",
                     "Use --at to select a backup, or --until for a point in time between two.");
         }
-        if (until != null && lastClean) {
+        if (replays && lastClean) {
             throw CliException.usage(
                     "--last-clean and --until cannot be combined.",
                     "Give --until a time before the attack.");
         }
-        Instant moment =
-                until == null || until.equals("latest")
-                        ? null
-                        : TimeOptions.parse(until, Instant.now(), ZoneId.systemDefault())
-                                .truncatedTo(ChronoUnit.SECONDS);
-        requireConsistentUntil(moment);
+
         BackupSelection choice = select(cluster, moment);
         String into = withStartFlag(resolveTarget(choice, moment));
         UUID piece = choice.piece().piece();
@@ -194,10 +192,14 @@ public final class RestoreCommand extends ApiCommand {
                 Source.isNamed(into) && choice.namedSource().isPresent() && include.isEmpty()
                         ? List.of()
                         : choice.resolveIncludes(include);
-        if (at != null || backupSpec.contains(":") || lastClean || !choice.warnings().isEmpty()) {
+        if (at != null
+                || backupSpec.contains(":")
+                || choice.piece().facts().isLog()
+                || lastClean
+                || !choice.warnings().isEmpty()) {
             choice.print(output);
         }
-        if (at == null && until == null && choice.isNamedByClient(backupSpec)) {
+        if (at == null && !replays && choice.isNamedByClient(backupSpec)) {
             warnOfStrandedBackup(cluster, choice.piece(), output);
         }
         String grant =
@@ -223,38 +225,47 @@ public final class RestoreCommand extends ApiCommand {
         return waiting.report(cluster, job, output);
     }
 
-    /**
-     * Rejects a target whose {@code until} parameter differs from {@code --until}, as when pasted from an earlier error. The
-     * agent would use the target's.
-     */
-    private void requireConsistentUntil(@Nullable Instant moment) {
-        if (until == null || target == null || !Source.isNamed(target)) {
-            return;
+    /** The moment of {@code --until}, or of the target's {@code until}. Rejects two, as when one was pasted from an earlier error. */
+    private Optional<Instant> moment() {
+        Optional<Instant> written =
+                Optional.ofNullable(target).flatMap(text -> RestoreSpec.to(text).until());
+        if (until == null) {
+            return written;
         }
-        for (Identifier.Param param : Source.parse(target).params()) {
-            if (param instanceof Identifier.Param.KeyValue pair
-                    && pair.key().equals("until")
-                    && !pair.value().equals(String.valueOf(moment))) {
-                throw CliException.usage(
-                        "The target names another moment than --until; nothing was restored.",
-                        "Remove until:" + pair.value() + " from the target.");
-            }
+        Optional<Instant> given =
+                Optional.of(until)
+                        .filter(text -> !text.equals("latest"))
+                        .map(text ->
+                                TimeOptions.parse(text, Instant.now(), ZoneId.systemDefault())
+                                        .truncatedTo(ChronoUnit.SECONDS));
+        if (written.isPresent() && !written.equals(given)) {
+            throw CliException.usage(
+                    "The target names another moment than --until; nothing was restored.",
+                    "Remove until:" + written.get() + " from the target.");
         }
+        return given;
     }
 
-    private BackupSelection select(ClusterClient cluster, @Nullable Instant moment)
+    /** A folder gets the files of a backup as they are, so no logs are replayed for it. */
+    private BackupSelection select(ClusterClient cluster, Optional<Instant> moment)
             throws InterruptedException {
-        if (until != null) {
-            return PitrBackupSelector.find(
-                    cluster, backupSpec, Optional.ofNullable(moment), dryRun);
+        Unclean unclean = lastClean ? Unclean.SKIP : Unclean.REFUSE;
+        boolean wantsFiles = target != null && RestoreSpec.to(target).writesFiles();
+        BackupSelection choice =
+                at != null || (wantsFiles && until == null)
+                        ? BackupSelection.find(cluster, backupSpec, at, unclean)
+                        : RestoreChoice.find(cluster, backupSpec, moment, unclean, dryRun);
+        if (until != null && choice.namedSource().isEmpty()) {
+            throw CliException.usage(
+                    "--until replays database logs, but %s is not a database."
+                            .formatted(backupSpec),
+                    "Name one, as db1:mariadb://shop, or choose a backup with --at.");
         }
-        return lastClean
-                ? BackupSelection.lastClean(cluster, backupSpec, at)
-                : BackupSelection.find(cluster, backupSpec, at);
+        return choice;
     }
 
     /** Returns the target: a folder, or a named source with the time up to which its logs are replayed. */
-    private String resolveTarget(BackupSelection choice, @Nullable Instant moment) {
+    private String resolveTarget(BackupSelection choice, Optional<Instant> moment) {
         String into =
                 Optional.ofNullable(target)
                         .or(() ->
@@ -269,7 +280,7 @@ public final class RestoreCommand extends ApiCommand {
                                 CliException.usage(
                                         "Missing --target: where should the files be restored?",
                                         "Add --target DIR, a folder on the client. To restore in place, give the original folder and --overwrite."));
-        if (moment == null) {
+        if (moment.isEmpty() || RestoreSpec.to(into).until().isPresent()) {
             return into;
         }
         if (!Source.isNamed(into)) {
@@ -279,7 +290,7 @@ public final class RestoreCommand extends ApiCommand {
         }
         Source named = Source.parse(into);
         List<Identifier.Param> params = new ArrayList<>(named.params());
-        params.add(Identifier.keyValue("until", moment.toString()));
+        params.add(Identifier.keyValue("until", moment.get().toString()));
         return new Source(named.method(), named.what(), params).toString();
     }
 

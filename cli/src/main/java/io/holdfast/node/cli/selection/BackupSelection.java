@@ -6,9 +6,14 @@ import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupLabel;
 import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.JobView;
-import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.RestorePointApi.Aim;
+import io.holdfast.node.api.RestorePointApi.Resolution;
+import io.holdfast.node.api.RestorePointApi.Unclean;
+import io.holdfast.node.api.RestorePointApi.Wish;
+import io.holdfast.node.api.resolve.RestorePointResolver;
+import io.holdfast.node.api.resolve.StoredBackup;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
@@ -19,16 +24,18 @@ import io.holdfast.node.cli.support.ShortId;
 import io.holdfast.node.cli.support.TimeOptions;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Letters;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -55,64 +62,61 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         this(piece, path, List.of());
     }
 
+    /** Selects a backup to look at, even one that is suspect or bad. */
+    public static BackupSelection find(ClusterClient cluster, String text, @Nullable String at) {
+        return find(cluster, text, at, Unclean.TAKE);
+    }
+
     /**
-     * Resolves the user's text to a backup and path.
+     * Resolves the user's text to a backup, without its logs, and a path.
      *
      * @param at the latest backup time to consider, see {@link TimeOptions}; null for no limit
      */
-    public static BackupSelection find(ClusterClient cluster, String text, @Nullable String at) {
-        int colon = text.indexOf(':');
-        String name = colon < 0 ? text : text.substring(0, colon);
-        Optional<UUID> id = Uuids.parse(text);
-        Optional<ResourceView> client =
-                id.isPresent() ? Optional.empty() : ResourceLookup.findClient(cluster, name);
-        if (client.isPresent()) {
-            return newest(
-                    client.get().name(),
-                    backupsOf(cluster, client.get().id()),
-                    colon < 0 ? "" : text.substring(colon + 1),
-                    at,
-                    cluster::note);
+    public static BackupSelection find(
+            ClusterClient cluster, String text, @Nullable String at, Unclean unclean) {
+        Optional<String> client = clientIn(cluster, text);
+        if (client.isEmpty()) {
+            return byId(cluster, text, at, unclean);
         }
-        if (colon >= 0 && ID_PREFIX.matcher(name).matches()) {
-            return find(cluster, name, at).withPath(text.substring(colon + 1));
-        }
-        if (colon >= 0) {
+        Long limit =
+                at == null ? null : limitMicros(at, backupsOf(cluster, client.get()), pathIn(text));
+        Wish wish = wish(client.get(), pathIn(text), Aim.BACKUP, limit, unclean);
+        return of(cluster, wish, RestorePoints.ask(cluster, wish));
+    }
+
+    /** The name of the client that the text begins with, if it is a client. */
+    static Optional<String> clientIn(ClusterClient cluster, String text) {
+        return Uuids.parse(text).isPresent()
+                ? Optional.empty()
+                : ResourceLookup.findClient(cluster, text.split(":", 2)[0]).map(ResourceView::name);
+    }
+
+    static String pathIn(String text) {
+        return text.contains(":") ? text.substring(text.indexOf(':') + 1) : "";
+    }
+
+    static BackupSelection byId(
+            ClusterClient cluster, String text, @Nullable String at, Unclean unclean) {
+        String name = text.split(":", 2)[0];
+        if (text.contains(":") && !ID_PREFIX.matcher(name).matches()) {
             throw CliException.failed(
                     "There is no client " + name + ".",
                     "See the clients with: holdfast client list.");
         }
         PieceView piece =
-                id.isPresent() ? findById(cluster, id.get()) : requireByPrefix(cluster, text);
-        return ofExplicitId(piece, text, at);
+                Uuids.parse(name)
+                        .map(id -> findById(cluster, id))
+                        .orElseGet(() -> requireByPrefix(cluster, name));
+        return ofExplicitId(piece, name, at, unclean).withPath(pathIn(text));
     }
 
-    /** As {@link #find}, among the client's backups that are neither suspect nor bad. */
-    public static BackupSelection lastClean(
-            ClusterClient cluster, String text, @Nullable String at) {
-        BackupSelection any = find(cluster, text, at);
-        if (!any.isNamedByClient(text)) {
+    /** Selects the whole of a backup that {@code text} names by id. Rejects {@code --at} and {@code --last-clean}. */
+    public static BackupSelection ofExplicitId(
+            PieceView piece, String text, @Nullable String at, Unclean unclean) {
+        if (at != null || unclean == Unclean.SKIP) {
             throw CliException.usage(
-                    "--last-clean selects one of a client's backups, but %s is already a specific backup."
-                            .formatted(text),
-                    "Omit it, or name CLIENT:/PATH.");
-        }
-        String[] parts = text.split(":", 2);
-        return newest(
-                parts[0],
-                true,
-                backupsOf(cluster, any.piece().client()),
-                parts.length > 1 ? parts[1] : "",
-                at,
-                cluster::note);
-    }
-
-    /** Selects the whole of a backup that {@code text} names by id. Rejects {@code --at}. */
-    public static BackupSelection ofExplicitId(PieceView piece, String text, @Nullable String at) {
-        if (at != null) {
-            throw CliException.usage(
-                    "--at selects one of a client's backups, but %s is already a specific backup."
-                            .formatted(text),
+                    "%s selects one of a client's backups, but %s is already a specific backup."
+                            .formatted(at != null ? "--at" : "--last-clean", text),
                     "Omit it, or name CLIENT:/PATH.");
         }
         return new BackupSelection(piece, "");
@@ -221,100 +225,90 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
                                 "See: holdfast backups."));
     }
 
-    /** Selects the newest backup that contains a path. {@code backups} must be ordered newest first. */
+    /** Runs the resolver on a list of backups, such as those of a bare store. {@code backups} must be ordered newest first. */
     public static BackupSelection newest(
             String name,
             Stream<PieceView> backups,
             String path,
             @Nullable String at,
+            Unclean unclean,
             Consumer<String> note) {
-        return newest(name, false, backups, path, at, note);
+        List<PieceView> listed = backups.toList();
+        Wish wish =
+                wish(
+                        name,
+                        path,
+                        Aim.BACKUP,
+                        at == null ? null : limitMicros(at, listed.stream(), path),
+                        unclean);
+        Resolution answer =
+                RestorePointResolver.resolve(
+                        () -> listed.stream().map(StoredBackup::of),
+                        wish,
+                        Micros.of(Instant.now()));
+        return of(
+                wish,
+                answer,
+                id ->
+                        listed.stream()
+                                .filter(one -> one.piece().equals(id))
+                                .findFirst()
+                                .orElseThrow(),
+                note);
     }
 
-    private static BackupSelection newest(
-            String name,
-            boolean clean,
-            Stream<PieceView> backups,
-            String path,
-            @Nullable String at,
-            Consumer<String> note) {
+    static Wish wish(String client, String path, Aim aim, @Nullable Long micros, Unclean unclean) {
         if (!path.isEmpty() && !path.startsWith("/") && !Source.isNamed(path)) {
             throw CliException.usage(
-                    "'" + path + "' is not a path of client " + name + ".",
-                    "Use an absolute path: " + name + ":/" + path + ".");
+                    "'" + path + "' is not a path of client " + client + ".",
+                    "Use an absolute path: " + client + ":/" + path + ".");
         }
-        List<PieceView> listed = backups.toList();
-        List<BackupSelection> all = containing(listed.stream(), path);
-        long[] times = all.stream().mapToLong(c -> c.piece().backupTime().micros()).toArray();
-        long until = at == null ? Long.MAX_VALUE : TimeOptions.latestBackupMicros(at, times);
-        BackupQuery query = (clean ? queryFor(path).clean() : queryFor(path)).until(until);
-        BackupQuery.Choice<BackupSelection> choice =
-                query.choose(all.stream(), one -> one.piece().facts());
-        List<String> remarks = new ArrayList<>();
-        choice.skipped().forEach((why, newer) -> remarks.add(describeSkipped(newer.piece(), why)));
-        if (choice.backup().isEmpty()) {
-            remarks.forEach(note);
-            String ofPath = path.isEmpty() ? "" : " of " + path;
-            String untilTime = at == null ? "" : " until " + CliFormat.time(Moment.of(until));
-            throw CliException.failed(
-                    "Client %s has no %s%s%s."
-                            .formatted(name, clean ? "clean backup" : "backup", ofPath, untilTime),
-                    "See: holdfast backups --client " + name + ".");
+        return new Wish(client, path, aim, micros, unclean, ZoneId.systemDefault().getId());
+    }
+
+    /** The backups' times tell which is meant of an hour that occurs twice. */
+    private static long limitMicros(String at, Stream<PieceView> backups, String path) {
+        return TimeOptions.latestBackupMicros(
+                at,
+                containing(backups, path).stream()
+                        .mapToLong(one -> one.piece().backupTime().micros())
+                        .toArray());
+    }
+
+    static BackupSelection of(ClusterClient cluster, Wish wish, Resolution answer) {
+        return of(wish, answer, id -> cluster.poll(api -> api.piece(id)), cluster::note);
+    }
+
+    /** @throws ApiException if the answer is a refusal */
+    private static BackupSelection of(
+            Wish wish, Resolution answer, Function<UUID, PieceView> views, Consumer<String> note) {
+        if (answer.refusal() != null) {
+            answer.notes().forEach(note);
         }
-        BackupSelection chosen = choice.backup().get();
-        Set<String> folders = new HashSet<>();
-        listed.stream()
-                .filter(other ->
-                        other.backupTime().micros() > chosen.piece().backupTime().micros()
-                                && query.allowsForPart(other.facts())
-                                && folders.add(other.dataPiece()))
-                .forEach(newer ->
-                        remarks.add(describeSkipped(newer, BackupQuery.Objection.PARTIAL)));
-        if (clean && !chosen.piece().facts().isChecked()) {
-            remarks.addFirst("That backup is " + BackupLabel.NOT_CHECKED.explained() + ".");
-        }
-        return new BackupSelection(chosen.piece(), chosen.path(), remarks);
+        PieceView piece = views.apply(answer.requireBackup());
+        // A server's state may be in its WAL, and that of its WAL in a base backup.
+        String source =
+                WalSource.isWal(wish.source()) ? WalSource.baseOf(wish.source()) : wish.source();
+        String path =
+                piece.facts().isLog()
+                        ? relativize(piece.root(), BackupQuery.pathOf(wish.source())).orElse("")
+                        : new BackupSelection(piece, "").withPath(source).path();
+        return new BackupSelection(piece, path, answer.notes());
     }
 
     private static BackupQuery queryFor(String path) {
         return BackupQuery.at(Instant.now()).containing(path);
     }
 
-    private static String describeSkipped(PieceView backup, BackupQuery.Objection why) {
-        return "The newer backup of %s, id %s, is skipped: %s. To restore from it, name its id."
-                .formatted(
-                        CliFormat.time(backup.backupTime()),
-                        backup.piece(),
-                        switch (why) {
-                            case NOT_CHECKED -> "it was not checked for ransomware";
-                            case FUTURE -> "it is dated in the future";
-                            case INCOMPLETE -> "it is incomplete";
-                            case PARTIAL -> "it is only of " + String.join(", ", backup.sources());
-                            case NOT_CLEAN -> "it is " + backup.facts().label().word();
-                            case UNCONFIRMED ->
-                                    "it is unconfirmed, since its machine (%s) was not in service"
-                                            .formatted(backup.facts().machineName());
-                            case ENDING -> "it was expired manually";
-                        });
-    }
-
-    /** Returns the backups of a source that are eligible for automatic selection, newest first. */
-    static List<BackupSelection> eligibleBackups(
-            ClusterClient cluster, UUID client, String source) {
-        BackupQuery query = queryFor(source);
-        return containing(
-                backupsOf(cluster, client).filter(backup -> query.allows(backup.facts())), source);
-    }
-
     /** Returns a client's backups that may contain a path, newest first. */
     public static List<BackupSelection> containing(
             ClusterClient cluster, UUID client, String clientPath) {
-        return containing(backupsOf(cluster, client), clientPath);
+        return containing(backupsOf(cluster, client.toString()), clientPath);
     }
 
-    private static Stream<PieceView> backupsOf(ClusterClient cluster, UUID client) {
+    private static Stream<PieceView> backupsOf(ClusterClient cluster, String client) {
         return PagedPieceFetcher.stream(
-                client.toString(),
+                client,
                 filter ->
                         cluster.readNewest(
                                 true,
@@ -332,7 +326,8 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         String path = BackupQuery.pathOf(clientPath);
         BackupQuery query = queryFor(clientPath);
         return (WalSource.isWal(clientPath)
-                        ? backups.sorted(WalBackupSelector.NEWEST_FIRST)
+                        ? backups.sorted(
+                                Comparator.comparing(StoredBackup::of, StoredBackup.NEWEST_FIRST))
                         : backups)
                 .filter(p -> query.matches(p.facts()))
                 .flatMap(p ->

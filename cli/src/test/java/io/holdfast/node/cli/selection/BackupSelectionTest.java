@@ -7,7 +7,9 @@ import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.cli.support.CliException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -27,7 +29,7 @@ class BackupSelectionTest {
             String path, String state, String root, String sources, long micros) {
         return new BackupSelection(
                 new PieceView(
-                        new UUID(1, 1),
+                        UUID.nameUUIDFromBytes((state + root).getBytes(StandardCharsets.UTF_8)),
                         new UUID(1, 2),
                         "db1",
                         root,
@@ -76,13 +78,25 @@ class BackupSelectionTest {
                 List.of(choice("", "NORMAL", "/srv/a", "/srv/a", 2).piece(), choice("").piece());
 
         assertThat(
-                        BackupSelection.newest("db1", backups.stream(), "/srv", null, _ -> {})
+                        BackupSelection.newest(
+                                        "db1",
+                                        backups.stream(),
+                                        "/srv",
+                                        null,
+                                        Unclean.TAKE,
+                                        _ -> {})
                                 .warnings())
                 .singleElement()
                 .asString()
                 .contains("skipped: it is only of /srv/a");
         assertThat(
-                        BackupSelection.newest("db1", backups.stream(), "/srv/b", null, _ -> {})
+                        BackupSelection.newest(
+                                        "db1",
+                                        backups.stream(),
+                                        "/srv/b",
+                                        null,
+                                        Unclean.TAKE,
+                                        _ -> {})
                                 .warnings())
                 .isEmpty();
     }
@@ -94,12 +108,22 @@ class BackupSelectionTest {
 
         BackupSelection older =
                 BackupSelection.newest(
-                        "db1", Stream.of(thiefs.piece(), good.piece()), "", null, _ -> {});
+                        "db1",
+                        Stream.of(thiefs.piece(), good.piece()),
+                        "",
+                        null,
+                        Unclean.TAKE,
+                        _ -> {});
         assertThat(older.piece()).isEqualTo(good.piece());
         assertThat(older.warnings()).singleElement().asString().contains("skipped");
         assertThat(
                         BackupSelection.newest(
-                                "db1", Stream.of(good.piece(), thiefs.piece()), "", null, _ -> {}))
+                                "db1",
+                                Stream.of(good.piece(), thiefs.piece()),
+                                "",
+                                null,
+                                Unclean.TAKE,
+                                _ -> {}))
                 .isEqualTo(good);
     }
 }

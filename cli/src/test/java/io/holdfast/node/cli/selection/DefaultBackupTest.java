@@ -3,8 +3,8 @@ package io.holdfast.node.cli.selection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.BackupMark;
-import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.FileChanges;
 import io.holdfast.node.api.IdentifierView;
@@ -12,7 +12,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.reader.MountLinks;
 import io.holdfast.web.model.RestorePointChoices;
 import java.time.Duration;
@@ -49,14 +49,17 @@ class DefaultBackupTest {
     void everyFrontEndChoosesAlike(String kinds, int chosen, int clean, String label)
             throws Exception {
         List<PieceView> backups = backups(kinds);
-        BackupQuery query = BackupQuery.at(NOW).whole();
 
-        assertThat(BackupSelection.newest("db1", backups.stream(), "", null, _ -> {}).piece())
+        assertThat(
+                        BackupSelection.newest(
+                                        "db1", backups.stream(), "", null, Unclean.TAKE, _ -> {})
+                                .piece())
                 .isEqualTo(backups.get(chosen));
         assertThat(MountLinks.time(backups, NOW, "/db1/latest"))
                 .isEqualTo(backups.get(chosen).backupTime());
-        assertThat(page(backups, query).preselected()).contains(backups.get(chosen));
-        assertThat(page(backups, query.clean()).preselected()).contains(backups.get(clean));
+        assertThat(page(backups, Unclean.REFUSE).preselected())
+                .contains(backups.get(backups.get(chosen).facts().isClean() ? chosen : clean));
+        assertThat(page(backups, Unclean.SKIP).preselected()).contains(backups.get(clean));
         assertThat(RestorePointChoices.label(backups.getFirst())).endsWith(", " + label);
     }
 
@@ -66,8 +69,13 @@ class DefaultBackupTest {
 
         assertThatThrownBy(() ->
                         BackupSelection.newest(
-                                "db1", backups("unconfirmed").stream(), "/srv/a", null, notes::add))
-                .isInstanceOf(CliException.class);
+                                "db1",
+                                backups("unconfirmed").stream(),
+                                "/srv/a",
+                                null,
+                                Unclean.TAKE,
+                                notes::add))
+                .isInstanceOf(ApiException.class);
         assertThat(notes).singleElement().asString().contains("unconfirmed", "name its id");
     }
 
@@ -79,7 +87,7 @@ class DefaultBackupTest {
                 .isEqualTo(backups.get(1).backupTime());
     }
 
-    private static RestorePointChoices page(List<PieceView> backups, BackupQuery query) {
+    private static RestorePointChoices page(List<PieceView> backups, Unclean unclean) {
         return RestorePointChoices.fetch(
                 filter ->
                         new CatalogApi.PieceList(
@@ -92,7 +100,9 @@ class DefaultBackupTest {
                                         .toList(),
                                 List.of()),
                 new Requests.PieceFilter("db1", 2),
-                query);
+                "",
+                unclean,
+                NOW);
     }
 
     private static List<PieceView> backups(String kinds) {

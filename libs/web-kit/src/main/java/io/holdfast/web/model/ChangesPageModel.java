@@ -1,11 +1,11 @@
 package io.holdfast.web.model;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.BrowseApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.web.page.PageLinks;
 import java.util.List;
@@ -39,7 +39,9 @@ public record ChangesPageModel(
                                 MAX_OFFERED_BACKUPS,
                                 true,
                                 newer.backupTime().micros() - 1),
-                        BackupQuery.at(newer.backupTime().micros()).containing(path).whole());
+                        path,
+                        Unclean.TAKE,
+                        newer.backupTime().toInstant());
         List<PieceView> earlier = choices.offered();
         PieceView older =
                 (since.isEmpty()

@@ -6,9 +6,18 @@ import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.RestorePointApi.Aim;
+import io.holdfast.node.api.RestorePointApi.Refusal;
+import io.holdfast.node.api.RestorePointApi.Resolution;
+import io.holdfast.node.api.RestorePointApi.Unclean;
+import io.holdfast.node.api.RestorePointApi.Wish;
 import io.holdfast.node.api.Sizes;
+import io.holdfast.node.api.resolve.RestorePointResolver;
+import io.holdfast.node.api.resolve.StoredBackup;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import io.holdfast.web.page.PageFormat;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,20 +29,45 @@ import java.util.stream.Stream;
  * The backups that a restore page offers.
  *
  * @param offered newest first, without WAL; includes the preselected one
- * @param preselected empty if the query allows none
+ * @param preselected empty if none may be restored unasked
  * @param silent the catalogs that did not answer
  */
 public record RestorePointChoices(
         List<PieceView> offered, Optional<PieceView> preselected, List<CatalogApi.Silent> silent) {
-    /** Lists as many backups as the filter's limit, and reads on until the query has its answer. */
+    /**
+     * Lists as many backups as the filter's limit, and reads on until the resolver has its answer.
+     *
+     * @param source an absolute path or a named source; empty for all of the client
+     * @param unclean with REFUSE, the last clean backup is preselected in place of one that is refused
+     */
     public static RestorePointChoices fetch(
             Function<Requests.PieceFilter, CatalogApi.PieceList> api,
             Requests.PieceFilter filter,
-            BackupQuery query) {
+            String source,
+            Unclean unclean,
+            Instant now) {
         Map<Requests.PieceFilter, CatalogApi.PieceList> pages = new LinkedHashMap<>();
         Function<Requests.PieceFilter, List<PieceView>> cached =
                 page -> pages.computeIfAbsent(page, api).pieces();
-        Optional<PieceView> chosen = query.newest(BackupPages.from(filter, cached));
+        Resolution answer =
+                RestorePointResolver.resolve(
+                        () -> BackupPages.from(filter, cached).map(StoredBackup::of),
+                        new Wish(
+                                String.valueOf(filter.client()),
+                                source,
+                                Aim.WHOLE_BACKUP,
+                                null,
+                                unclean,
+                                null),
+                        Micros.of(now));
+        Optional<PieceView> chosen =
+                Optional.ofNullable(answer.backup())
+                        .or(() -> Optional.ofNullable(answer.refusal()).map(Refusal::lastClean))
+                        .flatMap(id ->
+                                BackupPages.from(filter, cached)
+                                        .filter(backup -> backup.piece().equals(id))
+                                        .findFirst());
+        BackupQuery query = BackupQuery.at(now).containing(source);
         List<PieceView> offered =
                 Stream.concat(
                                 BackupPages.from(filter, cached)

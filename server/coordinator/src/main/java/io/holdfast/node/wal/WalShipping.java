@@ -363,14 +363,17 @@ public final class WalShipping {
 
     /** Adds the WAL shipping status to a client's view. */
     public ClientView withWalStatus(ClientView view) {
-        StateQueries queries = stateStore.queries();
         List<ClientView.Wal> all =
-                queries.client(view.id()).stream()
-                        .flatMap(client ->
-                                client.view().walSources().stream()
-                                        .map(source -> view(queries, client, source)))
-                        .toList();
+                stateStore.queries().client(view.id()).map(this::status).orElse(List.of());
         return all.isEmpty() ? view : view.withWal(all);
+    }
+
+    /** The shipping status of each of a client's servers. */
+    public List<ClientView.Wal> status(Client client) {
+        StateQueries queries = stateStore.queries();
+        return client.view().walSources().stream()
+                .map(source -> view(queries, client, source))
+                .toList();
     }
 
     private ClientView.Wal view(StateQueries queries, Client client, String source) {
@@ -403,18 +406,6 @@ public final class WalShipping {
     }
 
     /** Whether a client has stored WAL that is not a backup yet, because its job was interrupted. */
-    public boolean isAdoptionPending(UUID id) {
-        StateQueries queries = stateStore.queries();
-        return queries.client(id).stream()
-                .anyMatch(client ->
-                        client.view().walSources().stream()
-                                .anyMatch(source ->
-                                        isAdoptionPending(
-                                                queries.state(),
-                                                client,
-                                                WalJobRules.of(queries.state(), id, source))));
-    }
-
     private boolean isAdoptionPending(ClusterState state, Client client, WalJobRules rules) {
         return MACHINES.stream()
                         .anyMatch(machine ->

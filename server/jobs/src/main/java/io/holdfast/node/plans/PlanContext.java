@@ -2,6 +2,8 @@ package io.holdfast.node.plans;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Audit;
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.jobs.JobProgressTracker;
@@ -17,10 +19,11 @@ import io.holdfast.standard.Uuid7;
 import io.holdfast.transport.wire.RemoteException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * The parts of the leader through which plans and warm stand-ins act.
  *
  * @param openBackup opens a backup with its lock, subject to the ack policy
- * @param isWalUnlisted whether a client has stored WAL that is not yet a backup, because its job was interrupted
+ * @param ls asks an agent for the names in a backup
  * @param switchover blocks until the switchover has ended
  */
 public record PlanContext(
@@ -37,7 +40,8 @@ public record PlanContext(
         JobRunner jobRunner,
         JobProgressTracker progressTracker,
         BiConsumer<Client, Job> openBackup,
-        Predicate<UUID> isWalUnlisted,
+        Function<Client, List<ClientView.Wal>> walStatus,
+        Function<Requests.Listing, List<EntryView>> ls,
         Consumer<Requests.Switchover> switchover,
         Audit audit,
         InstantSource clock) {
@@ -58,6 +62,12 @@ public record PlanContext(
                     job.id(),
                     e.getMessage());
         }
+    }
+
+    /** Whether a client has stored WAL that is not yet a backup, because its job was interrupted. */
+    boolean isWalUnlisted(UUID client) {
+        return stateStore.queries().client(client).map(walStatus).orElse(List.of()).stream()
+                .anyMatch(wal -> Boolean.TRUE.equals(wal.listing()));
     }
 
     long nowMicros() {

@@ -268,21 +268,37 @@ public final class PlanRunner implements Runnable {
         }
     }
 
-    /** A mistyped time must not stop production. */
+    /** Production must not be stopped for a restore that will be refused, as for a mistyped time. */
     private static void requireBackupsBeforeStop(PlanContext context, PlanRun run) {
-        if (!RunPlanner.choosesBackup(run.request())
-                || run.tasks().stream().noneMatch(task -> task.kind().stops())) {
+        boolean isMove = run.request().to() != null;
+        if (!isMove && run.tasks().stream().noneMatch(task -> task.kind().stops())) {
             return;
         }
+        StateQueries queries = context.stateStore().queries();
         for (Task task : run.tasks()) {
-            if (task.kind() == PlanRun.Kind.RESTORE) {
-                var _ =
-                        new TaskLookup(context, run, task)
-                                .require(
-                                        context.stateStore()
-                                                .queries()
-                                                .client(String.valueOf(task.client())));
+            if (task.kind() != PlanRun.Kind.RESTORE) {
+                continue;
             }
+            StateQueries.Client client = queries.client(String.valueOf(task.client()));
+            if (isMove) {
+                requireCleanForMove(queries, client, task);
+            } else {
+                new TaskLookup(context, run, task).requireInAdvance(client);
+            }
+        }
+    }
+
+    /** A move restores a backup that it has yet to make, and which inherits its client's last mark. */
+    private static void requireCleanForMove(
+            StateQueries queries, StateQueries.Client client, Task task) {
+        if (!RunPlanner.isInService(
+                        queries.state(), client, task.subject(), Site.ofWord(task.machine()))
+                && !SourceRestores.isClean(queries.state(), client)) {
+            throw ApiException.refused(
+                    "The newest backup of %s is suspect or bad, and a move would restore the same data; nothing was stopped"
+                            .formatted(client.name()),
+                    "Judge it first: holdfast backups --client %s, then holdfast mark ID good"
+                            .formatted(client.name()));
         }
     }
 
@@ -299,7 +315,7 @@ public final class PlanRunner implements Runnable {
             return known.get().run();
         }
         PlanRun run = RunPlanner.plan(queries, request, by, context.now());
-        LateBackupGuard.check(queries.state(), run, context.isWalUnlisted());
+        LateBackupGuard.check(queries.state(), run, context::isWalUnlisted);
         requireBackupsBeforeStop(context, run);
         List<RunStore.Stored> rivals =
                 RunStore.all(queries.state()).stream()

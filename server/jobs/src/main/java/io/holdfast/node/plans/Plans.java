@@ -147,6 +147,11 @@ public final class Plans {
         }
         WarmCopies copies = new WarmCopies(queries, client, nowMicros);
         List<String> problems = new ArrayList<>();
+        if (!SourceRestores.isClean(queries.state(), client)) {
+            problems.add(
+                    "The newest backup of %s is suspect or bad, so a run needs --last-clean"
+                            .formatted(client.name()));
+        }
         for (String source : target.sources()) {
             String name = client.name() + ":" + source;
             if (copies.isInService(source)) {

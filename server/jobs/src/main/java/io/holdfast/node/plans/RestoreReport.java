@@ -86,8 +86,8 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
     }
 
     private String caveat(CatalogRecord backup, List<CatalogRecord> backups) {
-        if (!BackupFactsReader.of(state, backup).isClean()) {
-            return "The backup is suspect or bad; for an earlier one, run the plan with --last-clean. ";
+        if (run.request().test() && !SourceRestores.isClean(state, client)) {
+            return "The newest backup is suspect or bad, so a run needs --last-clean. ";
         }
         if (hasIncompleteSince(backup, backups)) {
             return "This backup or a later one is incomplete; see: holdfast backups --client %s. "

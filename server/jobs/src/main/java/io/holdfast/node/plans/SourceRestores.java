@@ -2,10 +2,12 @@ package io.holdfast.node.plans;
 
 import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
@@ -58,6 +60,11 @@ final class SourceRestores {
         return Source.isNamed(source)
                 ? SourceKind.of(Source.parse(source).method())
                 : Optional.empty();
+    }
+
+    /** Whether a backup of the client's present data is neither suspect nor bad. */
+    static boolean isClean(ClusterState state, Client client) {
+        return BackupMarks.of(state, client.id()).isCleanAt(Long.MAX_VALUE);
     }
 
     static boolean isGuest(String source) {
@@ -141,12 +148,6 @@ final class SourceRestores {
                         ? RestoreFlags.WARM
                         : spec.has(Flag.TEST) ? RestoreFlags.TEST : "";
         return new StateCommand.JobOpened(job, "restore", client.id(), level);
-    }
-
-    static boolean shipsWalOf(JobRecord job, String source) {
-        return job.isLogShipping()
-                && WalSource.isBase(source)
-                && Source.place(JobPlanner.input(job)).equals(WalSource.of(source));
     }
 
     /** Whether a job updates a warm copy of this source. */

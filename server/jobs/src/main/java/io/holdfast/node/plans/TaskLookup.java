@@ -4,29 +4,43 @@ import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Kind;
 import io.holdfast.node.api.PlanRun.Task;
+import io.holdfast.node.api.RestorePointApi.Aim;
+import io.holdfast.node.api.RestorePointApi.PendingWal;
+import io.holdfast.node.api.RestorePointApi.Refusal;
+import io.holdfast.node.api.RestorePointApi.Resolution;
+import io.holdfast.node.api.RestorePointApi.Unclean;
+import io.holdfast.node.api.RestorePointApi.Wish;
+import io.holdfast.node.api.resolve.RestorePointResolver;
+import io.holdfast.node.jobs.ClusterHistory;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.MergedCatalogReader;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
 /** What a task must know beyond the cluster state: its client's backups, and whether the client's other machine runs. */
 record TaskLookup(PlanContext context, PlanRun run, Task task) {
     /** A lost site may drop packets, and each step then waits this long. */
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+
+    /** Less than a command waits for the start of a run. */
+    private static final Duration MAX_WAIT_FOR_WAL = Duration.ofSeconds(20);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     private Site machine() {
         return Site.ofWord(task.machine());
@@ -71,8 +85,15 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
                 .toList();
     }
 
+    /**
+     * The resolver's answer for a task.
+     *
+     * @param point empty for a refusal
+     */
+    record Answer(Resolution resolution, Optional<RecoveryPoint> point) {}
+
     /** The passive site's machine reads from that site's store, which is sure to have only protected backups. */
-    Optional<RecoveryPoint> choose(Client client) {
+    Answer resolve(Client client) {
         ClusterState state = context.stateStore().state();
         boolean needsProtected = isOtherMachine(client);
         Set<UUID> unprotected =
@@ -80,27 +101,92 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
                         .filter(job -> needsProtected && job.isUnprotectedPiece())
                         .map(job -> job.row().orElseThrow().piece())
                         .collect(Collectors.toSet());
-        BackupQuery query = BackupQuery.at(context.nowMicros());
-        return RecoveryPoint.choose(
-                state,
-                backups(client).stream().filter(row -> !unprotected.contains(row.piece())).toList(),
-                task.subject(),
-                run.request().lastClean() || run.request().test() || task.kind() == Kind.WARM
-                        ? query.clean()
-                        : query,
-                Optional.ofNullable(run.request().atMicros())
-                        .map(micros ->
-                                Instant.ofEpochSecond(
-                                        micros / 1_000_000, micros % 1_000_000 * 1000)));
+        List<CatalogRecord> backups =
+                backups(client).stream().filter(row -> !unprotected.contains(row.piece())).toList();
+        Resolution resolution =
+                RestorePointResolver.resolve(
+                        new ClusterHistory(
+                                state,
+                                client.id(),
+                                RecoveryPoint.describe(state, backups),
+                                context.ls(),
+                                () -> context.walStatus().apply(client)),
+                        wish(client),
+                        context.nowMicros());
+        return new Answer(resolution, RecoveryPoint.of(task.subject(), resolution, backups));
     }
 
-    /** @throws ApiException NOT_FOUND */
+    /**
+     * Lets the WAL that the restore needs become a backup. Only a run that changes clients ends jobs for that.
+     *
+     * @throws ApiException UNAVAILABLE until it is listed, or the resolver's refusal
+     */
     RecoveryPoint require(Client client) {
-        return choose(client)
+        Answer answer = resolve(client);
+        PendingWal pending = answer.resolution().pendingWal();
+        if (pending != null && run.changesClients()) {
+            pending.jobs()
+                    .forEach(job ->
+                            context.stateStore().state().job(job).ifPresent(context::cancel));
+            throw ApiException.unavailable(
+                    "The newest WAL is not listed yet",
+                    "See whether the storage answers: holdfast status");
+        }
+        return answer.point()
                 .orElseThrow(() ->
-                        ApiException.notFound(
-                                "There is no suitable backup of %s:%s"
-                                        .formatted(client.name(), task.subject()),
-                                "See: holdfast backups --client " + client.name()));
+                        toException(
+                                Objects.requireNonNull(answer.resolution().refusal()),
+                                pending != null));
+    }
+
+    /** Throws what {@link #require} will throw later, when the applications have been stopped. */
+    void requireInAdvance(Client client) {
+        long deadline = context.nowMicros() + Micros.of(MAX_WAIT_FOR_WAL);
+        // The newest state exists whatever a running job adds, and that job must go on until the
+        // stop.
+        while (resolve(client).point().isEmpty()) {
+            try {
+                var _ = require(client);
+            } catch (ApiException e) {
+                if (e.kind() != ApiException.Kind.UNAVAILABLE || context.nowMicros() > deadline) {
+                    throw e;
+                }
+                LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+            }
+        }
+    }
+
+    /** A time such as "today" ends after the run has begun, and means the newest state. */
+    private Wish wish(Client client) {
+        Long at = run.request().atMicros();
+        boolean isPast = at != null && at < run.started().micros();
+        boolean skips =
+                run.request().lastClean() || run.request().test() || task.kind() == Kind.WARM;
+        return new Wish(
+                client.name(),
+                task.subject(),
+                isPast ? Aim.STATE_AT : Aim.NEWEST,
+                isPast ? at : null,
+                skips ? Unclean.SKIP : Unclean.REFUSE,
+                null);
+    }
+
+    /** A plan cannot name a backup's id, so it has advice of its own. */
+    private ApiException toException(Refusal refusal, boolean isWalPending) {
+        ApiException plain = refusal.toException();
+        return new ApiException(
+                plain.kind(),
+                refusal.message(),
+                switch (refusal.reason()) {
+                    case NOT_CLEAN ->
+                            "Run the plan with --last-clean. After a false alarm: holdfast mark ID good";
+                    case TWO_HISTORIES ->
+                            "Restore the right one by its id, confirm the machine, and retry";
+                    case GAP ->
+                            isWalPending
+                                    ? "A real run first ends the job that ships WAL, which may have that moment"
+                                    : "Run the plan with another time, or with none";
+                    case NO_BACKUP, NO_DATABASE -> refusal.next();
+                });
     }
 }

@@ -13,6 +13,7 @@ import io.holdfast.node.api.PlanRun.Kind;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.jobs.ClusterHistory;
 import io.holdfast.node.jobs.InPlaceRestores;
 import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
@@ -273,7 +274,7 @@ final class TaskWorker {
 
     private TaskResult warm(Client client) throws InterruptedException {
         if (job().isEmpty()) {
-            Optional<RecoveryPoint> point = lookup.choose(client);
+            Optional<RecoveryPoint> point = lookup.resolve(client).point();
             if (needsNoRestore(client) || point.isEmpty()) {
                 return TaskResult.done("There is nothing to apply in advance");
             }
@@ -309,9 +310,6 @@ final class TaskWorker {
                                         run.request().plan(),
                                         machine.word()));
             }
-            if (run.changesClients()) {
-                finishWalJobs(client);
-            }
             open(
                     client,
                     lookup.require(client),
@@ -330,23 +328,6 @@ final class TaskWorker {
         }
         return new RestoreReport(context.stateStore().state(), run, task, client, job)
                 .result(() -> lookup.backups(client));
-    }
-
-    /** Lets the newest WAL become a backup. */
-    private void finishWalJobs(Client client) {
-        String source = task.subject();
-        List<JobRecord> open =
-                context.stateStore().state().jobsOf(client.id()).stream()
-                        .filter(job -> job.state() == JobState.OPEN)
-                        .filter(job -> SourceRestores.shipsWalOf(job, source))
-                        .toList();
-        open.forEach(context::cancel);
-        if (!open.isEmpty()
-                || (WalSource.isBase(source) && context.isWalUnlisted().test(client.id()))) {
-            throw ApiException.unavailable(
-                    "The newest WAL is not listed yet",
-                    "See whether the storage answers: holdfast status");
-        }
     }
 
     private void open(Client client, RecoveryPoint point, Purpose purpose) {
@@ -524,7 +505,7 @@ final class TaskWorker {
             List<JobRecord> jobs =
                     context.stateStore().state().jobsOf(client.id()).stream()
                             .filter(job ->
-                                    SourceRestores.shipsWalOf(job, task.subject())
+                                    ClusterHistory.shipsWalOf(job, task.subject())
                                             && JobMachine.siteOf(job, client.view()) == machine)
                             .toList();
             if (jobs.isEmpty()) {

@@ -2,10 +2,15 @@ package io.holdfast.node.plans;
 
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupLabel;
-import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.RestorePointApi.Aim;
+import io.holdfast.node.api.RestorePointApi.Unclean;
+import io.holdfast.node.api.RestorePointApi.Wish;
 import io.holdfast.node.api.WarmCopyView;
 import io.holdfast.node.api.WarmCopyView.State;
+import io.holdfast.node.api.resolve.BackupHistory;
+import io.holdfast.node.api.resolve.RestorePointResolver;
+import io.holdfast.node.jobs.ClusterHistory;
 import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.BackupFactsReader;
@@ -79,20 +84,20 @@ public final class WarmCopies {
 
     /** The newest backup that may be applied: clean, protected, confirmed, and with the whole source. */
     Optional<RecoveryPoint> wanted(String source) {
-        BackupQuery clean = BackupQuery.at(nowMicros).clean();
         // While WAL is shipped, a newer base backup is awaited as part of it. Applied alone, it
         // would rebuild the copy.
+        boolean followsWal = isShipping(source) && SourceRestores.isClean(queries.state(), client);
         return choose(
                         source,
-                        job -> job.isProtected() && job.isLogShipping() && isShipping(source),
-                        clean)
-                .or(() -> choose(source, JobRecord::isProtected, clean))
+                        job -> followsWal && job.isProtected() && job.isLogShipping(),
+                        Unclean.SKIP)
+                .or(() -> choose(source, JobRecord::isProtected, Unclean.SKIP))
                 .filter(point -> !point.isIncomplete());
     }
 
     private boolean isShipping(String source) {
         return jobs.stream()
-                .filter(job -> SourceRestores.shipsWalOf(job, source))
+                .filter(job -> ClusterHistory.shipsWalOf(job, source))
                 .limit(1)
                 .anyMatch(job ->
                         job.state() == JobState.OPEN
@@ -102,7 +107,7 @@ public final class WarmCopies {
     }
 
     private Optional<RecoveryPoint> choose(
-            String source, Predicate<JobRecord> filter, BackupQuery query) {
+            String source, Predicate<JobRecord> filter, Unclean unclean) {
         List<CatalogRecord> rows =
                 jobs.stream()
                         .filter(job ->
@@ -112,7 +117,17 @@ public final class WarmCopies {
                                         && filter.test(job))
                         .flatMap(job -> job.row().stream())
                         .toList();
-        return RecoveryPoint.choose(queries.state(), rows, source, query, Optional.empty());
+        // This runs each second, so it asks no agent, and waits for no running job.
+        BackupHistory history =
+                new ClusterHistory(
+                        queries.state(),
+                        client.id(),
+                        RecoveryPoint.describe(queries.state(), rows),
+                        _ -> List.of(),
+                        List::of);
+        Wish wish = new Wish(client.name(), source, Aim.NEWEST, null, unclean, null);
+        return RecoveryPoint.of(
+                source, RestorePointResolver.resolve(history, wish, nowMicros), rows);
     }
 
     /** The stand-in's updates since it was last in service, newest first. */
@@ -168,7 +183,7 @@ public final class WarmCopies {
 
     WarmCopyView view(String source) {
         Optional<JobRecord> last = updates(source).stream().findFirst();
-        Optional<RecoveryPoint> newest = choose(source, _ -> true, BackupQuery.at(nowMicros));
+        Optional<RecoveryPoint> newest = choose(source, _ -> true, Unclean.TAKE);
         Optional<JobRecord> applied =
                 last.filter(job -> job.state().isComplete() && !isInService(source));
         Optional<Long> holds =

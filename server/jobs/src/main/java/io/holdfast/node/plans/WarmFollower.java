@@ -8,6 +8,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.RestoreFlags;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -99,11 +100,14 @@ public final class WarmFollower {
                 copies.sources().stream()
                         .flatMap(source -> copies.wanted(source).stream())
                         .toList();
-        if (points.isEmpty()) {
+        List<String> lacking = new ArrayList<>(copies.sources());
+        points.forEach(point -> lacking.remove(point.source()));
+        if (points.isEmpty() || !lacking.isEmpty()) {
             throw ApiException.refused(
-                    "Client "
-                            + client.name()
-                            + " has no clean, protected backup that a stand-in can follow",
+                    "Client %s has no clean, protected backup%s that a stand-in can follow; nothing was updated"
+                            .formatted(
+                                    client.name(),
+                                    lacking.isEmpty() ? "" : " of " + String.join(", ", lacking)),
                     "See: holdfast backups --client " + client.name());
         }
         SourceRestores.Purpose purpose =

@@ -1,12 +1,12 @@
 package io.holdfast.node.console.restore;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Micros;
@@ -41,11 +41,11 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
         }
     }
 
-    /** Returns the requested client's newest good backup, up to the requested day if there is one. */
+    /** Returns the requested client's newest clean backup, up to the requested day if there is one. */
     PieceView newestBackup() {
         String client = request.field("client").strip();
         String day = request.field("day");
-        return choices(client, day.isEmpty() ? null : endOfDayMicros(day), query())
+        return choices(client, day.isEmpty() ? null : endOfDayMicros(day), "", Unclean.REFUSE)
                 .initialBackup()
                 .orElseThrow(() ->
                         ApiException.notFound(
@@ -58,7 +58,7 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
     /** The client's newest backup that is neither suspect nor bad. */
     PieceView lastCleanBackup() {
         String client = request.field("client").strip();
-        return choices(client, null, query().clean())
+        return choices(client, null, "", Unclean.SKIP)
                 .preselected()
                 .orElseThrow(() ->
                         ApiException.notFound(
@@ -70,15 +70,14 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
         return Micros.of(TimeParser.parse(day, request.now(), ZoneId.systemDefault()).last());
     }
 
-    private BackupQuery query() {
-        return BackupQuery.at(request.now()).whole();
-    }
-
-    private RestorePointChoices choices(String client, @Nullable Long until, BackupQuery query) {
+    private RestorePointChoices choices(
+            String client, @Nullable Long until, String source, Unclean unclean) {
         return RestorePointChoices.fetch(
                 request.api()::listPieces,
                 new Requests.PieceFilter(client, RestoreJobPageModel.ROWS_PER_PAGE, true, until),
-                query);
+                source,
+                unclean,
+                request.now());
     }
 
     RestoreBrowsePage browse(PieceView piece) throws IOException {
@@ -94,12 +93,17 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
         boolean answers =
                 viaClient.isEmpty()
                         && (error == null || error.kind() == ApiException.Kind.NOT_FOUND);
-        BackupQuery query = piece.facts().isLog() ? query().containing(piece.dataPiece()) : query();
-        RestorePointChoices listed = choices(piece.client().toString(), null, query);
+        String source = piece.facts().isLog() ? piece.dataPiece() : "";
+        RestorePointChoices listed =
+                choices(piece.client().toString(), null, source, Unclean.REFUSE);
         List<PieceView> backups = listed.offered();
         if (backups.stream().noneMatch(other -> other.piece().equals(piece.piece()))) {
             backups =
-                    choices(piece.client().toString(), piece.backupTime().micros(), query)
+                    choices(
+                                    piece.client().toString(),
+                                    piece.backupTime().micros(),
+                                    source,
+                                    Unclean.REFUSE)
                             .offered();
         }
         int skip =

@@ -1,0 +1,61 @@
+package io.holdfast.node.service.backups;
+
+import io.holdfast.node.api.BackupPages;
+import io.holdfast.node.api.CatalogApi;
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.Requests.PieceFilter;
+import io.holdfast.node.api.RestorePointApi;
+import io.holdfast.node.api.resolve.RestorePointResolver;
+import io.holdfast.node.api.resolve.StoredBackup;
+import io.holdfast.node.jobs.ClusterHistory;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.standard.Micros;
+import java.time.InstantSource;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Serves the {@link RestorePointResolver} with this node's catalogs and cluster state. Thread-safe; blocks. */
+public record RestorePointService(
+        Supplier<StateQueries> queries,
+        PieceService pieces,
+        Function<Client, List<ClientView.Wal>> walStatus,
+        InstantSource clock)
+        implements RestorePointApi {
+    @Override
+    public Resolution restorePoint(Wish wish) {
+        StateQueries current = queries.get();
+        Client client = current.client(wish.client());
+        Set<String> notes = new LinkedHashSet<>();
+        List<StoredBackup> backups =
+                BackupPages.from(
+                                new PieceFilter(client.id().toString(), PieceFilter.MOST),
+                                page -> {
+                                    CatalogApi.PieceList list = pieces.listPieces(page);
+                                    list.silent().forEach(catalog -> notes.add(catalog.message()));
+                                    return list.pieces();
+                                })
+                        .map(StoredBackup::of)
+                        .toList();
+        Resolution answer =
+                RestorePointResolver.resolve(
+                        new ClusterHistory(
+                                current.state(),
+                                client.id(),
+                                backups,
+                                pieces::ls,
+                                () -> walStatus.apply(client)),
+                        wish,
+                        Micros.now(clock));
+        notes.addAll(answer.notes());
+        return new Resolution(
+                answer.backup(),
+                answer.until(),
+                answer.refusal(),
+                List.copyOf(notes),
+                answer.pendingWal());
+    }
+}

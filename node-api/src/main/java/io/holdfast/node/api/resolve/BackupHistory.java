@@ -1,0 +1,74 @@
+package io.holdfast.node.api.resolve;
+
+import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.ClientView;
+import io.holdfast.standard.Site;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/** What is known of one client's past. Only its backups are required, which is all that a bare store or a page has. */
+public interface BackupHistory {
+    /** Newest first; may be called repeatedly. The resolver reads only as far as it must. */
+    Stream<StoredBackup> backups();
+
+    /** @param folder relative to the backup's root */
+    default DumpNotes notes(StoredBackup backup, String folder) {
+        return DumpNotes.UNKNOWN;
+    }
+
+    /** When a backup's job ended, if that is still known. */
+    default Optional<Instant> jobEnd(StoredBackup backup) {
+        return Optional.empty();
+    }
+
+    /** The machine that was in service for a source at a time; empty if only the backups can tell. */
+    default Optional<Service> serviceAt(String source, long micros) {
+        return Optional.empty();
+    }
+
+    /** @param server such as {@code pgbase://main} */
+    default Shipping shipping(String server) {
+        return Shipping.of(List.of(), Optional.empty());
+    }
+
+    /**
+     * An uninterrupted time in service.
+     *
+     * @param machine DR for the stand-in
+     * @param sinceMicros 0 if no other machine was in service before
+     */
+    record Service(Site machine, long sinceMicros) {
+        /** Backups of releases before 0.4 name no machine, and count for either. */
+        boolean hasMade(StoredBackup backup) {
+            return !backup.facts().fields().containsKey(BackupFacts.MACHINE)
+                    || backup.facts().machine().equals(Optional.of(machine));
+        }
+
+        String machineName() {
+            return machine == Site.DR ? "the stand-in" : "the original machine";
+        }
+    }
+
+    /**
+     * The present state of a server's WAL shipping.
+     *
+     * @param jobs the open ones; both of a client's machines may have one
+     * @param isListing whether the WAL of an interrupted job is about to become a backup
+     * @param problem why no WAL is being shipped
+     */
+    record Shipping(List<Shipper> jobs, boolean isListing, Optional<String> problem) {
+        /** @param status empty if shipping is turned off */
+        public static Shipping of(List<Shipper> jobs, Optional<ClientView.Wal> status) {
+            return new Shipping(
+                    jobs,
+                    status.map(ClientView.Wal::listing).orElse(false),
+                    status.map(ClientView.Wal::problem));
+        }
+    }
+
+    /** An open job that ships WAL. */
+    record Shipper(UUID job, long startedMicros) {}
+}

@@ -1,0 +1,79 @@
+package io.holdfast.node.api.resolve;
+
+import io.holdfast.node.api.BackupQuery;
+import io.holdfast.node.api.resolve.BackupHistory.Service;
+import io.holdfast.standard.Micros;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Finds a moment in the logs that backups keep: binary logs, or archived WAL. Each backup has its machine's previous dump and the
+ * logs since, so a moment is in the first backup after it of the machine that was in service then. That backup may be unconfirmed,
+ * since the replay ends before the machine left service.
+ */
+record KeptLogs(BackupHistory history, Answers answers, String database) {
+    /** @param walGap the refusal that explains more, if the server's WAL is shipped */
+    Outcome find(Instant moment, Service service, Optional<Outcome> walGap) {
+        BackupQuery query = BackupQuery.UNDATED.containing(database);
+        List<StoredBackup> all =
+                history.backups()
+                        .filter(one -> query.matches(one.facts()) && !one.facts().isEnding())
+                        .toList();
+        List<StoredBackup> own = all.stream().filter(service::hasMade).toList();
+        Optional<StoredBackup> next = firstEndingAfter(moment, own);
+        if (walGap.isPresent() && next.filter(one -> notes(one).mayHaveLogs()).isEmpty()) {
+            return walGap.get();
+        }
+        if (next.isEmpty()) {
+            return all.isEmpty()
+                    ? answers.noBackup()
+                    : answers.noLaterBackup(
+                            database,
+                            moment,
+                            Optional.of(service.machineName()).filter(_ -> !own.equals(all)));
+        }
+        return beginsInService(next.get(), own, service)
+                ? new Outcome.Found(next.get(), Optional.of(moment))
+                : answers.logsPredateService(database, service, next.get());
+    }
+
+    private Optional<StoredBackup> firstEndingAfter(Instant moment, List<StoredBackup> backups) {
+        long micros = Micros.of(moment);
+        List<StoredBackup> later =
+                backups.reversed().stream().filter(one -> one.micros() >= micros).toList();
+        return backups.stream()
+                .filter(one -> one.micros() < micros)
+                .findFirst()
+                .filter(running ->
+                        notes(running).takenAt().filter(end -> !end.isBefore(moment)).isPresent())
+                // Skip failed dumps, but not shrunken ones: those may cover the very loss to be
+                // undone.
+                .or(() ->
+                        later.stream()
+                                .filter(one ->
+                                        !one.lacks(database) || notes(one).takenAt().isPresent())
+                                .findFirst())
+                .or(() -> later.stream().findFirst());
+    }
+
+    /** A machine enters service by a restore, which its logs cannot replay. So the dump that they continue must be later. */
+    private boolean beginsInService(StoredBackup backup, List<StoredBackup> own, Service service) {
+        long since = service.sinceMicros();
+        String folder = backup.folderOf(database);
+        String before = (folder.isEmpty() ? "" : folder + "/") + DumpNotes.BEFORE_FOLDER;
+        return since == 0
+                || own.stream()
+                        .filter(one -> !one.lacks(database))
+                        .anyMatch(one -> one.micros() >= since && one.micros() < backup.micros())
+                // That dump's own backup may have expired.
+                || history.notes(backup, before)
+                        .takenAt()
+                        .filter(end -> Micros.of(end) > since)
+                        .isPresent();
+    }
+
+    private DumpNotes notes(StoredBackup backup) {
+        return history.notes(backup, backup.folderOf(database));
+    }
+}

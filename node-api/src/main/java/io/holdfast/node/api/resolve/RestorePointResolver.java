@@ -1,0 +1,316 @@
+package io.holdfast.node.api.resolve;
+
+import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.BackupLabel;
+import io.holdfast.node.api.BackupQuery;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.RestorePointApi.Aim;
+import io.holdfast.node.api.RestorePointApi.PendingWal;
+import io.holdfast.node.api.RestorePointApi.Reason;
+import io.holdfast.node.api.RestorePointApi.Resolution;
+import io.holdfast.node.api.RestorePointApi.Unclean;
+import io.holdfast.node.api.RestorePointApi.Wish;
+import io.holdfast.node.api.resolve.BackupHistory.Service;
+import io.holdfast.node.api.resolve.BackupHistory.Shipper;
+import io.holdfast.node.api.resolve.BackupHistory.Shipping;
+import io.holdfast.standard.Micros;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
+import io.holdfast.standard.WalSource;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns a wish into a backup and a moment, or into a refusal. A pure function of its {@link BackupHistory}.
+ *
+ * <ul>
+ *   <li>Without a moment, it gives the newest stored state, shipped WAL included.
+ *   <li>It follows the machine that was in service, and refuses a gap or two histories.
+ *   <li>It refuses a state that is suspect or bad, unless the wish says otherwise.
+ * </ul>
+ */
+public final class RestorePointResolver {
+    /** How far the WAL of a job may reach back before the job's start. Ending a job for an older moment only pauses shipping. */
+    private static final Duration MAX_WAL_BACKLOG = Duration.ofHours(1);
+
+    private final BackupHistory history;
+    private final Wish wish;
+    private final long nowMicros;
+    private final long limitMicros;
+    private final Answers answers;
+    private final List<String> notes = new ArrayList<>();
+    private @Nullable PendingWal pendingWal;
+
+    private RestorePointResolver(BackupHistory history, Wish wish, long nowMicros) {
+        this.history = history;
+        this.wish = wish;
+        this.nowMicros = nowMicros;
+        this.limitMicros =
+                wish.aim() == Aim.NEWEST
+                        ? Long.MAX_VALUE
+                        : Objects.requireNonNullElse(wish.micros(), Long.MAX_VALUE);
+        this.answers = new Answers(wish);
+    }
+
+    /** @param nowMicros tells which backups are dated in the future */
+    public static Resolution resolve(BackupHistory history, Wish wish, long nowMicros) {
+        RestorePointResolver resolver = new RestorePointResolver(history, wish, nowMicros);
+        return switch (resolver.requireClean(resolver.find())) {
+            case Outcome.Found(StoredBackup backup, Optional<Instant> until) ->
+                    new Resolution(
+                            backup.id(),
+                            until.map(Moment::at).orElse(null),
+                            null,
+                            resolver.notes,
+                            resolver.pendingWal);
+            case Outcome.Refused refused ->
+                    new Resolution(
+                            null,
+                            null,
+                            refused.refusal(),
+                            resolver.notes,
+                            // Later WAL neither is cleaner, nor replaces a base backup.
+                            refused.refusal().reason() == Reason.GAP ? resolver.pendingWal : null);
+        };
+    }
+
+    private Outcome find() {
+        return switch (wish.aim()) {
+            case BACKUP -> withWalHint(lastBackup(wish.source()));
+            case WHOLE_BACKUP -> lastBackup(wish.source());
+            case NEWEST ->
+                    server().map(this::newestState).orElseGet(() -> lastBackup(wish.source()));
+            case STATE_AT -> server().map(this::stateAt).orElseGet(() -> lastBackup(wish.source()));
+            case MOMENT -> database().map(this::atMoment).orElseGet(answers::noDatabase);
+        };
+    }
+
+    /** The named source that the wish means, which may be its client's only source. WAL counts as its server. */
+    private Optional<String> database() {
+        Optional<String> path =
+                wish.source().isEmpty()
+                        ? choose(query(""), "").backup().map(one -> one.facts().dataPiece())
+                        : Optional.of(wish.source());
+        return path.flatMap(text -> Source.at(BackupQuery.pathOf(text).replaceFirst("/+$", "")))
+                .map(source -> WalSource.isWal(source) ? WalSource.baseOf(source) : source);
+    }
+
+    private Optional<String> server() {
+        return database().filter(WalSource::isBase);
+    }
+
+    private BackupQuery query(String source) {
+        BackupQuery query = BackupQuery.at(nowMicros).containing(source);
+        return wish.aim() == Aim.WHOLE_BACKUP ? query.whole() : query;
+    }
+
+    private BackupQuery.Choice<StoredBackup> choose(BackupQuery query, String source) {
+        Stream<StoredBackup> backups = history.backups();
+        return query.choose(
+                WalSource.isWal(source) ? backups.sorted(StoredBackup.NEWEST_FIRST) : backups,
+                StoredBackup::facts);
+    }
+
+    private Outcome lastBackup(String source) {
+        return chooseAndExplain(source).map(Outcome::whole).orElseGet(answers::noBackup);
+    }
+
+    /** The last backup up to the wish's time. Notes which newer ones it passes over. */
+    private Optional<StoredBackup> chooseAndExplain(String source) {
+        boolean cleanOnly = wish.unclean() == Unclean.SKIP;
+        BackupQuery query = (cleanOnly ? query(source).clean() : query(source)).until(limitMicros);
+        BackupQuery.Choice<StoredBackup> choice = choose(query, source);
+        if (cleanOnly && choice.backup().filter(one -> !one.facts().isChecked()).isPresent()) {
+            notes.add("That backup is " + BackupLabel.NOT_CHECKED.explained() + ".");
+        }
+        choice.skipped().forEach((why, newer) -> notes.add(answers.skipped(newer, why)));
+        Set<String> folders = new HashSet<>();
+        choice.backup()
+                .ifPresent(chosen ->
+                        history.backups()
+                                .takeWhile(other -> other.micros() > chosen.micros())
+                                .filter(other ->
+                                        query.allowsForPart(other.facts())
+                                                && folders.add(other.facts().dataPiece()))
+                                .forEach(newer ->
+                                        notes.add(
+                                                answers.skipped(
+                                                        newer, BackupQuery.Objection.PARTIAL))));
+        return choice.backup();
+    }
+
+    /** Tells whoever restores a base backup by its time that the moment itself is stored too. */
+    private Outcome withWalHint(Outcome outcome) {
+        if (wish.micros() != null
+                && wish.unclean() == Unclean.REFUSE
+                && outcome instanceof Outcome.Found found
+                && !found.backup().facts().isLog()) {
+            server().map(server -> new ShippedWal(history, answers, server, nowMicros))
+                    .filter(wal -> !wal.endsBefore(found.backup()))
+                    .ifPresent(_ ->
+                            notes.add(
+                                    "The WAL after that backup is not replayed. For the moment itself, use --until."));
+        }
+        return outcome;
+    }
+
+    private Outcome newestState(String server) {
+        ShippedWal wal = new ShippedWal(history, answers, server, nowMicros);
+        Optional<StoredBackup> base = chooseAndExplain(server);
+        boolean cleanOnly = wish.unclean() == Unclean.SKIP;
+        if (cleanOnly && base.filter(wal::mayHaveDamageAfter).isPresent()) {
+            notes.add(
+                    "The WAL after that backup is not replayed, since it leads to the damage. For a moment before that, use --until.");
+            return Outcome.whole(base.orElseThrow());
+        }
+        Shipping shipping = history.shipping(server);
+        notePendingWal(shipping, Instant.MAX);
+        shipping.problem()
+                .ifPresent(problem ->
+                        notes.add(
+                                "No WAL is being shipped, so the server may have later commits: "
+                                        + problem));
+        return wal.newest(base, cleanOnly).orElseGet(answers::noBackup);
+    }
+
+    /** A server whose WAL was not shipped around that time has only its backups, like any other source. */
+    private Outcome stateAt(String server) {
+        ShippedWal wal = new ShippedWal(history, answers, server, nowMicros);
+        Instant moment = Micros.toInstant(limitMicros);
+        if (wish.unclean() == Unclean.SKIP
+                && choose(query(server).clean().until(limitMicros), server)
+                        .backup()
+                        .filter(wal::mayHaveDamageAfter)
+                        .isPresent()) {
+            return lastBackup(server);
+        }
+        boolean hasOnlyBackups =
+                !wal.beginsBefore(moment)
+                        || choose(query(server).until(limitMicros), server)
+                                .backup()
+                                .filter(wal::endsBefore)
+                                .isPresent();
+        if (!hasOnlyBackups) {
+            return atMoment(server);
+        }
+        if (!wal.isLaterThan(moment)) {
+            notePendingWal(history.shipping(server), moment);
+        }
+        return lastBackup(server);
+    }
+
+    private Outcome atMoment(String database) {
+        Instant moment = Micros.toInstant(limitMicros);
+        Optional<Service> service =
+                history.serviceAt(database, limitMicros).or(() -> inferService(database));
+        if (service.isEmpty()) {
+            return answers.unknownMachine(database, moment);
+        }
+        KeptLogs kept = new KeptLogs(history, answers, database);
+        if (!WalSource.isBase(database)) {
+            return kept.find(moment, service.get(), Optional.empty());
+        }
+        ShippedWal wal = new ShippedWal(history, answers, database, nowMicros);
+        return wal.covering(moment, service.get())
+                .orElseGet(() -> {
+                    if (!wal.isLaterThan(moment)) {
+                        notePendingWal(history.shipping(database), moment);
+                    }
+                    return kept.find(moment, service.get(), wal.gapAround(moment, service.get()));
+                });
+    }
+
+    /** Reads the machine in service from the confirmed backups around the moment; empty if the machine changes there. */
+    private Optional<Service> inferService(String database) {
+        BackupQuery dumps = query(database);
+        BackupQuery wal = WalSource.isBase(database) ? query(WalSource.of(database)) : dumps;
+        List<StoredBackup> confirmed =
+                history.backups()
+                        .filter(one -> dumps.allows(one.facts()) || wal.allows(one.facts()))
+                        .filter(one -> one.facts().fields().containsKey(BackupFacts.MACHINE))
+                        .toList();
+        List<StoredBackup> before =
+                confirmed.stream().filter(one -> one.micros() < limitMicros).toList();
+        Optional<StoredBackup> last = before.stream().findFirst();
+        Optional<StoredBackup> next =
+                confirmed.reversed().stream()
+                        .filter(one -> one.micros() >= limitMicros)
+                        .findFirst()
+                        .filter(_ ->
+                                last.filter(one -> Micros.of(one.walEnd()) >= limitMicros)
+                                        .isEmpty());
+        List<Site> machines =
+                Stream.concat(last.stream(), next.stream())
+                        .flatMap(one -> one.facts().machine().stream())
+                        .distinct()
+                        .toList();
+        if (machines.size() > 1) {
+            return Optional.empty();
+        }
+        Service any = new Service(machines.isEmpty() ? Site.LOCAL : machines.getFirst(), 0);
+        List<StoredBackup> run = before.stream().takeWhile(any::hasMade).toList();
+        return Optional.of(
+                run.size() == before.size()
+                        ? any
+                        : new Service(any.machine(), run.getLast().micros()));
+    }
+
+    private void notePendingWal(Shipping shipping, Instant moment) {
+        List<UUID> jobs =
+                shipping.jobs().stream()
+                        .filter(job ->
+                                !Micros.toInstant(job.startedMicros())
+                                        .minus(MAX_WAL_BACKLOG)
+                                        .isAfter(moment))
+                        .map(Shipper::job)
+                        .toList();
+        pendingWal =
+                jobs.isEmpty() && !shipping.isListing()
+                        ? null
+                        : new PendingWal(jobs, shipping.isListing());
+    }
+
+    /**
+     * Refuses a suspect or bad state. A WAL backup has the label of its job's start, so the last base backup before the wanted
+     * state counts too.
+     */
+    private Outcome requireClean(Outcome outcome) {
+        if (wish.unclean() == Unclean.TAKE || !(outcome instanceof Outcome.Found found)) {
+            return outcome;
+        }
+        StoredBackup backup = found.backup();
+        String source =
+                backup.facts().isLog()
+                        ? WalSource.baseOf(backup.facts().dataPiece())
+                        : wish.source();
+        long stateMicros = found.until().map(Micros::of).orElse(Micros.of(backup.walEnd()));
+        Optional<StoredBackup> base =
+                backup.facts().isLog()
+                        ? choose(query(source).until(stateMicros), source).backup()
+                        : Optional.empty();
+        return Stream.concat(base.stream(), Stream.of(backup))
+                .filter(one -> !one.facts().isClean())
+                .findFirst()
+                .map(unclean -> answers.notClean(unclean, lastClean()))
+                .orElse(outcome);
+    }
+
+    /** What the same wish gives if it skips what is not clean; for a moment, the last clean backup before it. */
+    private Optional<StoredBackup> lastClean() {
+        Aim aim = wish.aim() == Aim.MOMENT || wish.aim() == Aim.STATE_AT ? Aim.BACKUP : wish.aim();
+        Wish clean = new Wish(wish.client(), wish.source(), aim, wish.micros(), Unclean.SKIP, null);
+        return new RestorePointResolver(history, clean, nowMicros).find()
+                        instanceof Outcome.Found found
+                ? Optional.of(found.backup())
+                : Optional.empty();
+    }
+}
