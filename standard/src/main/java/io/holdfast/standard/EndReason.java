@@ -15,6 +15,9 @@ public enum EndReason {
     INTERRUPTED,
     /** A warm copy was not updated, because somebody else uses its target or has written to it. */
     TARGET_IN_USE,
+    /** A restore has written nothing, because what it would replace has no undo copy yet. */
+    UNSAVED,
+
     /** Any other reason; the message says which. */
     OTHER;
 

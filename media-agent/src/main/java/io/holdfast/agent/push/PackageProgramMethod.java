@@ -157,6 +157,8 @@ final class PackageProgramMethod implements StreamMethod {
             checkAgentDirsHidden(output.location());
             if (access.location()) {
                 prepareTarget(Path.of(output.location()), stored);
+            } else if (stored.overwrite()) {
+                stored.requireSaved(); // only the program knows whether its target has data
             }
             if (stored.dryRun()) {
                 if (manifest.restore().words().contains(DRY_RUN) && !access.location()) {
@@ -297,10 +299,13 @@ final class PackageProgramMethod implements StreamMethod {
             if (!stored.dryRun()) {
                 Files.createDirectories(target);
             }
-        } else if (!stored.overwrite() && !isEmptyFolder(target)) {
-            throw JobFailed.refusal(
-                    target
-                            + " is not empty; nothing was restored. Name another, or give --overwrite");
+        } else if (!isEmptyFolder(target)) {
+            if (!stored.overwrite()) {
+                throw JobFailed.refusal(
+                        target
+                                + " is not empty; nothing was restored. Name another, or give --overwrite");
+            }
+            stored.requireSaved();
         }
     }
 

@@ -168,6 +168,7 @@ record SystemRestore(Method.Restore restore, RescueSystem system, Method files, 
                                 restore.key(),
                                 restore.order().toBuilder()
                                         .setTarget(target)
+                                        .clearUndo() // ReaR has just made these file systems
                                         .clearFrom()
                                         .clearInclude()
                                         .addAllInclude(paths)

@@ -8,6 +8,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -113,6 +114,10 @@ final class AgentJob {
     synchronized void end(Outcome result) {
         outcome = result;
         notifyAll();
+    }
+
+    synchronized Optional<Outcome> outcome() {
+        return Optional.ofNullable(outcome);
     }
 
     synchronized boolean hasEnded() {

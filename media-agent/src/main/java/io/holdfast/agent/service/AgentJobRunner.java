@@ -5,6 +5,7 @@ import io.holdfast.agent.proto.v1.CancelRequest;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.push.PackageReceiver;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.common.ErrorText;
@@ -49,6 +50,9 @@ final class AgentJobRunner implements PackageReceiver.Jobs {
     /** Returns the running or finished job with the job order's id, or starts a new one. */
     synchronized AgentJob findOrStartJob(JobOrder order, Epoch epoch) throws IOException {
         UUID id = WireCodec.uuid(order.getJob(), "job id");
+        if (order.getRestore().getUndo() == RestoreOrder.Undo.SAVED && hasEndedUnsaved(id)) {
+            forget(id);
+        }
         AgentJob known = jobs.get(id);
         if (known != null) {
             return known;
@@ -80,6 +84,15 @@ final class AgentJobRunner implements PackageReceiver.Jobs {
                 .daemon()
                 .start(() -> runJob(job, work, job.isLogShipping() ? new Semaphore(1) : permits));
         return job;
+    }
+
+    private boolean hasEndedUnsaved(UUID id) throws IOException {
+        AgentJob job = jobs.get(id);
+        return (job == null
+                        ? jobStateStore.outcome(id).map(JobStateStore.Finished::outcome)
+                        : job.outcome())
+                .filter(outcome -> EndReason.ofWord(outcome.getReason()) == EndReason.UNSAVED)
+                .isPresent();
     }
 
     private void runJob(AgentJob job, JobTask work, Semaphore permits) {
@@ -156,6 +169,9 @@ final class AgentJobRunner implements PackageReceiver.Jobs {
 
     /** Cancels a job, and returns whether it was running. */
     synchronized boolean cancel(UUID id, CancelRequest.Reason reason) throws IOException {
+        if (hasEndedUnsaved(id)) {
+            forget(id); // so that its second order does not start it
+        }
         AgentJob job = jobs.get(id);
         if (job == null && jobStateStore.outcome(id).isEmpty()) {
             // The order may still be in flight or queued at the node; the outcome keeps it from

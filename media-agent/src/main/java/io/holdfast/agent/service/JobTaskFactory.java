@@ -31,8 +31,10 @@ import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourceKind;
+import io.holdfast.standard.UndoCopy;
 import io.holdfast.standard.WalSource;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageTarget;
@@ -128,7 +130,7 @@ final class JobTaskFactory {
         Endpoint storage = requireStorage(output, "output");
         boolean incremental =
                 switch (backupOrder.getLevel()) {
-                    case "full" -> false;
+                    case "full", UndoCopy.LEVEL -> false;
                     case "incremental", WalSource.LEVEL -> true;
                     default ->
                             throw RpcErrors.refused(
@@ -150,10 +152,13 @@ final class JobTaskFactory {
                         input.has(Source.LOCAL_FILE_SYSTEMS)
                                 ? withoutIdentity(backupOrder)
                                 : backupOrder);
+        boolean isUndoCopy = backupOrder.getLevel().equals(UndoCopy.LEVEL);
         Method.Transfer transfer =
-                backupOrder.getNamedCount() == 0
-                        ? methods.forSource(input).source(backup)
-                        : StreamBackup.ofSeveral(backup, methods);
+                isUndoCopy
+                        ? UndoCopyBackup.of(backup, methods, options.dataDir())
+                        : backupOrder.getNamedCount() == 0
+                                ? methods.forSource(input).source(backup)
+                                : StreamBackup.ofSeveral(backup, methods);
         String versions = methodVersions(input);
         TicketBody ticket = JobTickets.parseUnverified(order.getTicket());
         if (!ticket.getDomain().equals(WireCodec.bytes(keys.domain()))) {
@@ -167,7 +172,7 @@ final class JobTaskFactory {
         ChangeReporter reporter =
                 new ChangeReporter(
                         keys,
-                        backupOrder.getLevel().equals(WalSource.LEVEL)
+                        isUndoCopy || backupOrder.getLevel().equals(WalSource.LEVEL)
                                 ? List.of()
                                 : Stream.of(backupOrder.getPredecessors(), ticket.getPieces())
                                         .flatMap(ids ->
@@ -251,6 +256,15 @@ final class JobTaskFactory {
         requireThisAgent(output, "output");
         Endpoint storage = requireStorage(input, "input");
         Method method = methods.forTarget(output);
+        if (restoreOrder.getUndo() == RestoreOrder.Undo.REQUIRED
+                && !restoreOrder.getDryRun()
+                && Overwrite.of(output).replaces()
+                && !method.savesFirst()) {
+            throw RpcErrors.refused(
+                    "Method %s %s cannot save what it replaces; nothing was restored"
+                            .formatted(method.name(), method.version()),
+                    "Upgrade its package, or give that data up with --no-undo");
+        }
         Method.Restore restore =
                 new Method.Restore(
                         output,

@@ -16,6 +16,7 @@ import io.holdfast.agent.find.FileNameIndex;
 import io.holdfast.agent.find.IndexSearch;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.MethodRegistry;
+import io.holdfast.agent.method.UndoFolder;
 import io.holdfast.agent.orders.DownloadPermit;
 import io.holdfast.agent.orders.OwnerPermitCrypto;
 import io.holdfast.agent.piece.JobFailed;
@@ -79,6 +80,8 @@ import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -90,6 +93,7 @@ import java.util.concurrent.CancellationException;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.slf4j.LoggerFactory;
 
 /**
  * The MediaAgent gRPC service: identifies the agent and runs the jobs that nodes order. Thread-safe.
@@ -118,6 +122,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     private final MethodRegistry methods;
     private final PackageReceiver packageReceiver;
     private final PlanActions planActions;
+    private final Thread undoExpiry;
 
     /**
      * The agent's identity and settings.
@@ -189,6 +194,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         this.planActions = new PlanActions(home);
         this.jobs = new AgentJobRunner(jobStateStore, taskFactory);
         this.packageReceiver = new PackageReceiver(host, options.tls(), methods, jobs);
+        this.undoExpiry = Thread.ofVirtual().name("undo-expiry").start(this::expireUndoFolders);
     }
 
     PackageReceiver packageReceiver() {
@@ -217,6 +223,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                             .setRole(options.identity().role())
                             .setId(options.identity().id())
                             .setMaxEpoch(options.guard().max().encoded())
+                            .setSavesFirst(true)
                             .setVersion(options.version())
                             .setCanAsk(true)
                             .build();
@@ -485,7 +492,25 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     @Override
     public void close() {
         List<AgentJob> stopping = jobs.stop();
+        undoExpiry.interrupt();
         fileNameIndex.close();
         AgentJobRunner.awaitEnd(stopping);
+    }
+
+    private void expireUndoFolders() {
+        try {
+            while (true) {
+                try {
+                    // The folders are dated by the file system, and so by the machine's own clock.
+                    UndoFolder.expire(options.dataDir(), methods, Instant.now());
+                } catch (IOException e) {
+                    LoggerFactory.getLogger(MediaAgentService.class)
+                            .warn("expired undo folders are not deleted: {}", e.getMessage());
+                }
+                Thread.sleep(Duration.ofHours(1));
+            }
+        } catch (InterruptedException e) {
+            // The agent is stopping.
+        }
     }
 }

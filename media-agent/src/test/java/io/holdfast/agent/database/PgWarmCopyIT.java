@@ -330,7 +330,7 @@ class PgWarmCopyIT extends WalServers {
             assertThat(
                             complete(client.restore(base, target, ClientMachine::overwrite))
                                     .getMessage())
-                    .contains(version.equals(OLDEST) ? "is kept in" : ONLY_WAL);
+                    .contains(version.equals(OLDEST) ? "is kept for a week in" : ONLY_WAL);
 
             assertThat(client.sh("cat " + server.name + ".holdfast-old-*/postmaster.pid"))
                     .isEqualTo("1");

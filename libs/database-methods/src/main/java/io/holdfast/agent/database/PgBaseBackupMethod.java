@@ -1,13 +1,18 @@
 package io.holdfast.agent.database;
 
 import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.method.UndoFolder;
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.RestoreFlags;
 import io.holdfast.transport.wire.RpcErrors;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * The method {@code pgbase://SERVER}: a whole PostgreSQL server, by {@code pg_basebackup}, with the WAL that it has archived
@@ -77,10 +82,20 @@ record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
                     try (WarmCopy record =
                             WarmCopy.open(
                                     home, name() + "://" + output.location(), stored.monitor())) {
+                        Optional<UndoFolder> undone = stored.undoneRestore(home);
+                        if (undone.isPresent()) {
+                            return new PgFormerFolder(home, output.location())
+                                    .bringBack(undone.get(), stored, record);
+                        }
                         return new PgInPlaceRestore(home, output, restore.piece(), stored, record)
                                 .run();
                     }
                 });
+    }
+
+    @Override
+    public void discardAside(Map<String, String> aside, JobMonitor monitor) throws IOException {
+        PgFormerFolder.discard(home, aside, monitor);
     }
 
     /** Returns the loader for a new folder. */

@@ -49,6 +49,7 @@ final class PgInPlaceRestore {
     private final PgServerFolder folder;
     private final PgServerFolder staging;
     private final PgServerFolder replaced;
+    private final PgFormerFolder former;
     private final Map<String, String> notes;
     private final String token;
 
@@ -67,6 +68,7 @@ final class PgInPlaceRestore {
                 PgServerFolder.locate(output.location(), server, PitrLogs.baseDump(stored, until));
         this.staging = folder.sibling(".holdfast-new");
         this.replaced = folder.sibling(".holdfast-replaced");
+        this.former = new PgFormerFolder(home, output.location());
         this.notes = new HashMap<>(record.state().map(WarmCopy.State::notes).orElse(Map.of()));
         this.token = notes.getOrDefault(TOKEN_NOTE, stored.job().toString());
     }
@@ -139,15 +141,22 @@ final class PgInPlaceRestore {
     }
 
     private String replaceForeignData(String finding) throws IOException {
+        boolean fitsBeside = restoreInto(folder).bytes() < folder.path().toFile().getUsableSpace();
+        if (stored.mayClearTarget()
+                && !stored.isUndoable()
+                && !(fitsBeside && folder.isMovable())) {
+            return build(folder, Optional.empty())
+                    + ". The folder's former content %s deleted"
+                            .formatted(stored.dryRun() ? "would be" : "is");
+        }
         if (!folder.isMovable()) {
             throw JobFailed.refusal(
                     finding
-                            + ", and the server's user cannot move that folder aside: it is a mount point, or that user does not own it or may not write to its parent. Nothing was restored. Move its content away yourself");
+                            + ", and the server's user cannot move that folder aside: it is a mount point, or that user does not own it or may not write to its parent. Nothing was restored. Move its content away yourself, or give it up with --no-undo");
         }
-        PgServerFolder aside =
-                folder.sibling(".holdfast-old-" + stored.job().toString().substring(24));
+        PgServerFolder aside = former.reserve(folder, stored);
         return build(staging, Optional.of(aside))
-                + ". The folder's former content %s in %s; delete it when you no longer need it"
+                + ". The folder's former content %s for a week in %s"
                         .formatted(stored.dryRun() ? "would be kept" : "is kept", aside.path());
     }
 

@@ -35,7 +35,7 @@ final class RestoreUndoLog implements AutoCloseable {
     }
 
     /**
-     * Refuses an existing target unless the job may overwrite it.
+     * Refuses an existing target unless the job may overwrite it, and it is saved.
      *
      * @param subject for example {@code Database orders}
      */
@@ -44,6 +44,9 @@ final class RestoreUndoLog implements AutoCloseable {
             throw JobFailed.refusal(
                     subject
                             + " exists; nothing was restored. Name another one with --target, or replace it with --overwrite");
+        }
+        if (exists) {
+            dump.requireSaved();
         }
     }
 

@@ -14,6 +14,7 @@ import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Adds the flag {@link RestoreFlags#TEST} to a database method's targets. Such a restore loads the dump into a scratch server, and
@@ -50,6 +51,11 @@ record ScratchTestMethod(StreamMethod method, Path home) implements StreamMethod
     @Override
     public Loader load(Identifier output) {
         return method.load(output);
+    }
+
+    @Override
+    public void discardAside(Map<String, String> aside, JobMonitor monitor) throws IOException {
+        method.discardAside(aside, monitor);
     }
 
     @Override

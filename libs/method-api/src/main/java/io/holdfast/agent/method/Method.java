@@ -12,6 +12,7 @@ import io.holdfast.chunk.ClientKeys;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import java.io.IOException;
+import java.util.Map;
 import java.util.UUID;
 
 /**
@@ -38,6 +39,14 @@ public interface Method {
 
     /** Validates a restore order, and returns the transfer that writes its target. */
     Transfer target(Restore restore);
+
+    /** Whether the method obeys {@link RestoreOrder#getUndo}. The agent lets no other one replace anything that is to be saved. */
+    default boolean savesFirst() {
+        return false;
+    }
+
+    /** Deletes what a restore has moved aside, now that it can no longer be undone. See {@link UndoFolder#keepAside}. */
+    default void discardAside(Map<String, String> aside, JobMonitor monitor) throws IOException {}
 
     /**
      * A backup that a node has ordered.

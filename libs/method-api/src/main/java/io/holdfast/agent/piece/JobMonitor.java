@@ -75,6 +75,7 @@ public final class JobMonitor {
     private volatile Map<ChunkId, ChangeCounts> changesByBase = Map.of();
     private volatile String phase = FIRST_PHASE;
     private volatile boolean cancelled;
+    private @Nullable JobMonitor parent;
     private volatile boolean finishing;
     private volatile Progress checkpoint = Progress.getDefaultInstance();
     private volatile long maxBytes = Long.MAX_VALUE;
@@ -90,6 +91,14 @@ public final class JobMonitor {
 
     public JobMonitor(Log log) {
         this.log = log;
+    }
+
+    /** Returns a monitor for a preparatory pass: it has this one's cancellation and limit of entries, and its own counts and no log. */
+    public JobMonitor silent() {
+        JobMonitor silent = new JobMonitor((_, _, _) -> {});
+        silent.parent = this;
+        silent.maxEntries = maxEntries;
+        return silent;
     }
 
     /** Asks the job to stop; it ends with a {@link CancellationException} soon. */
@@ -126,12 +135,12 @@ public final class JobMonitor {
     }
 
     public boolean isCancelled() {
-        return cancelled;
+        return cancelled || (parent != null && parent.isCancelled());
     }
 
     /** @throws CancellationException if the job has been cancelled */
     public void checkCancelled() {
-        if (cancelled) {
+        if (isCancelled()) {
             throw new CancellationException("cancelled");
         }
     }

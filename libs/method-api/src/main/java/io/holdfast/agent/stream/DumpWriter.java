@@ -74,6 +74,11 @@ public final class DumpWriter {
         return context.backup().order().getShipWal();
     }
 
+    /** Whether the dump is to save what a restore is about to replace. */
+    public boolean isUndoCopy() {
+        return !context.backup().order().getUndoOf().isEmpty();
+    }
+
     /** Whether the job order lets the method skip reading what it knows to be unchanged. */
     public boolean incremental() {
         return context.backup().incremental();

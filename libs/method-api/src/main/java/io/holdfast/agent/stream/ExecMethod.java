@@ -50,7 +50,7 @@ public record ExecMethod(String name, String version, Path home) implements Stre
             ExternalProgram program =
                     program(input, location, "backup")
                             .withEnv("HOLDFAST_JOB", dump.job().toString());
-            if (dump.add(STREAM_NAME, program) == 0) {
+            if (dump.add(STREAM_NAME, program) == 0 && !dump.isUndoCopy()) {
                 throw new JobFailed(location.group(1) + "/backup has written nothing");
             }
         };
@@ -70,6 +70,9 @@ public record ExecMethod(String name, String version, Path home) implements Stre
                             .withEnv("HOLDFAST_JOB", stored.job().toString())
                             .withEnv("HOLDFAST_BYTES", Long.toString(bytes))
                             .withEnv("HOLDFAST_OVERWRITE", Boolean.toString(stored.overwrite()));
+            if (stored.overwrite()) {
+                stored.requireSaved(); // only the program knows whether its target has data
+            }
             if (!stored.dryRun()) {
                 stored.pipeTo(STREAM_NAME, program);
             }

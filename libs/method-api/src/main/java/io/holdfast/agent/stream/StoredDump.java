@@ -3,6 +3,7 @@ package io.holdfast.agent.stream;
 import com.google.common.io.ByteStreams;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.method.Method;
+import io.holdfast.agent.method.UndoFolder;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceReader;
@@ -15,13 +16,16 @@ import io.holdfast.chunk.RootNotes;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.PathEscaper;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Source;
 import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -159,6 +163,9 @@ public final class StoredDump {
                 try {
                     done = loader.loadFrom(dump);
                 } catch (JobFailed e) {
+                    if (e.reason() == EndReason.UNSAVED) {
+                        return UndoFolder.unsaved();
+                    }
                     if (!dump.screen.isEmpty()) {
                         monitor.checkCancelled();
                         return Outcome.newBuilder()
@@ -284,9 +291,34 @@ public final class StoredDump {
         return order.getDryRun();
     }
 
-    /** Whether a target that exists may be replaced. */
+    /** Whether a target that exists may be replaced, after {@link #requireSaved}. */
     public boolean overwrite() {
         return order.getOverwrite() == RestoreOrder.Overwrite.ALWAYS;
+    }
+
+    /** Ends the restore unless its target has an undo copy, or needs none. Call it before writing to a target that may have data. */
+    public void requireSaved() throws JobFailed {
+        if (order.getUndo() == RestoreOrder.Undo.REQUIRED && !dryRun()) {
+            throw new JobFailed(EndReason.UNSAVED, "The target is not saved");
+        }
+    }
+
+    /** Whether what the restore replaces is to outlast it. */
+    public boolean isUndoable() {
+        return order.getUndo() == RestoreOrder.Undo.REQUIRED
+                || order.getUndo() == RestoreOrder.Undo.SAVED;
+    }
+
+    /** Whether the target's data may go before the new data is written, once {@link #requireSaved} has passed. */
+    public boolean mayClearTarget() {
+        return order.getUndo() != RestoreOrder.Undo.UNDO_UNSPECIFIED;
+    }
+
+    /** Returns the folder of the restore that this one takes back, if it does. */
+    public Optional<UndoFolder> undoneRestore(Path home) {
+        return Optional.of(order.getUndoes())
+                .filter(id -> !id.isEmpty())
+                .map(id -> UndoFolder.of(home, WireCodec.uuid(id, "job id")));
     }
 
     /** Returns the sorted names of the dump's streams and notes. */

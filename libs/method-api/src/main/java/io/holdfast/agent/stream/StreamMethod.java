@@ -76,6 +76,11 @@ public interface StreamMethod extends Method {
     }
 
     @Override
+    default boolean savesFirst() {
+        return true; // by StoredDump.requireSaved
+    }
+
+    @Override
     default Transfer source(Backup backup) {
         return transfer(
                 backup,

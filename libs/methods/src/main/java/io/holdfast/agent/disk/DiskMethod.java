@@ -1,6 +1,7 @@
 package io.holdfast.agent.disk;
 
 import io.holdfast.agent.files.BlockFile;
+import io.holdfast.agent.files.FreeSpaceCheck;
 import io.holdfast.agent.files.ImageLock;
 import io.holdfast.agent.files.LvmSnapshots;
 import io.holdfast.agent.method.Parameters;
@@ -203,19 +204,28 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
                             + " exists; nothing was restored. Name a new file with --target, or replace its contents with --overwrite");
         }
         ImageRestorer restorer = new ImageRestorer(stored, stream);
+        long freedBytes =
+                exists && !isDevice && stored.mayClearTarget()
+                        ? FreeSpaceCheck.allocatedBytes(path)
+                        : 0;
         if (isDevice) {
             restorer.requireFits(path);
         } else {
-            ImageRestorer.requireSpace(stored, List.of(stream), path.resolveSibling(""));
+            ImageRestorer.requireSpace(
+                    stored, List.of(stream), path.resolveSibling(""), freedBytes);
             QemuImage.requirePrograms(image.format());
         }
         try (ImageLock lock = exists ? new ImageLock(path) : null) {
             if (lock != null) {
                 new DiskUsers(path, home, stored.monitor()).requireUnused(lock);
+                stored.requireSaved();
             }
             if (!stored.dryRun() && isDevice) {
                 restorer.writeRaw(path);
             } else if (!stored.dryRun()) {
+                if (freedBytes > 0) {
+                    restorer.emptyIfInTheWay(path);
+                }
                 restorer.writeFile(new QemuImage(path, image.format()));
             }
         }

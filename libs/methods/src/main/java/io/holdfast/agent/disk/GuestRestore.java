@@ -1,5 +1,6 @@
 package io.holdfast.agent.disk;
 
+import com.google.common.collect.Maps;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.WarmCopy;
@@ -20,7 +21,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Restores a guest into new files or its warm copy, and defines it last. All checks come before the first write, and a dry run makes them too. */
-record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folder, WarmDisks warm) {
+record GuestRestore(
+        LibvirtHost host, Path home, StoredDump stored, String name, Path folder, WarmDisks warm) {
     /** The target flag that gives the guest the host's emulator and machine type. */
     static final String ADAPT_FLAG = "adapt";
 
@@ -75,7 +77,7 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
     String follow() throws IOException {
         stored.needsNoTrust();
         Optional<String> existing = host.findGuestUuid(name);
-        if (existing.isPresent() && isInUse(existing.get())) {
+        if (existing.isPresent() && host.isInUse(existing.get())) {
             throw WarmCopy.inUse("Guest " + name + " is running or saved");
         }
         if (diskNames(stored).isEmpty()) {
@@ -85,6 +87,10 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
         requireFolder(folder);
         QemuImage.requirePrograms(QemuImage.QCOW2);
         inspect(warm, warmImages());
+        if (stored.overwrite() && stored.isUndoable()) {
+            // No guest has these files, so no undo copy could; new ones take their place.
+            inspect(warm, Maps.filterKeys(newImages(), warm.foreignDisks()::contains));
+        }
         warm.requireOwn(stored.overwrite());
         warm.requireSpace(folder);
         if (!stored.dryRun()) {
@@ -140,11 +146,18 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
         checkHost(new HostCompatibility(host, guest), output.has(ADAPT_FLAG), defineGuest);
         Optional<TpmState> tpm = planTpm(guest, state, defineGuest, start);
         Path xml = newFile("guest", ".xml");
+        FormerGuest former =
+                defineGuest && existing.isPresent()
+                        ? FormerGuest.keep(host, home, stored, existing.get())
+                        : null;
         if (!stored.dryRun()) {
             writeGuestFiles(origin, guest, images, state);
             DurableFile.writePrivate(xml, guest.xml().getBytes(StandardCharsets.UTF_8));
             if (defineGuest) {
                 define(xml, tpm, guest.value("uuid"));
+            }
+            if (former != null) {
+                former.replacedBy(guest, stored);
             }
             if (origin == DiskOrigin.WARM_COPY) {
                 warm.forget();
@@ -169,7 +182,8 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
                                 : "",
                         oldImages.isEmpty()
                                 ? ""
-                                : ". Its former disks are kept: " + String.join(", ", oldImages),
+                                : ". Its former disks are kept for a week: "
+                                        + String.join(", ", oldImages),
                         stored.dryRun() ? "" : nextStepHint(defineGuest, start, xml));
     }
 
@@ -339,17 +353,12 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
                             .formatted(name));
         }
         GuestDefinition old = new GuestDefinition(host.virsh("dumpxml", uuid));
-        if (isInUse(uuid)) {
+        if (host.isInUse(uuid)) {
             throw JobFailed.refusal(
                     "Guest %s is running or saved; nothing was restored. Shut it down first"
                             .formatted(name));
         }
         return old.disks().stream().map(disk -> disk.path() + disk.volume()).toList();
-    }
-
-    /** A saved guest counts: its memory would be resumed over other disks, and corrupt them. */
-    private boolean isInUse(String uuid) throws IOException {
-        return host.isActive(uuid) || host.savedGuests().contains(uuid);
     }
 
     private Path newFile(String part, String extension) {
@@ -408,7 +417,7 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
 
     private void define(Path xml, Optional<TpmState> tpm, String uuid) throws IOException {
         try {
-            if (isInUse(uuid)) {
+            if (host.isInUse(uuid)) {
                 throw new JobFailed("The guest was started during the restore; shut it down first");
             }
             host.virsh("define", xml.toString());

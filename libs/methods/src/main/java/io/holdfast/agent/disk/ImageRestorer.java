@@ -29,25 +29,41 @@ record ImageRestorer(StoredDump stored, String stream) {
     /** Refuses a folder that cannot take these disks as new files. */
     static void requireSpace(StoredDump stored, List<String> streams, Path folder)
             throws IOException {
+        requireSpace(stored, streams, folder, 0);
+    }
+
+    /** @param freedBytes the space of what may be deleted first */
+    static void requireSpace(StoredDump stored, List<String> streams, Path folder, long freedBytes)
+            throws IOException {
         if (!Files.isWritable(folder)) {
             throw JobFailed.refusal(
                     "The agent cannot write to %s; nothing was restored. Name another folder"
                             .formatted(folder));
         }
         Files.deleteIfExists(partialFile(stored, folder)); // left by this job before a restart
-        long needed =
-                streams.stream()
-                        .flatMap(stream -> ImageSize.of(stored, stream).stream())
-                        .mapToLong(ImageSize::dataBytes)
-                        .sum();
-        FreeSpaceCheck.require(folder, needed, stored.monitor());
+        FreeSpaceCheck.require(folder, dataBytes(stored, streams) - freedBytes, stored.monitor());
+    }
+
+    private static long dataBytes(StoredDump stored, List<String> streams) {
+        return streams.stream()
+                .flatMap(stream -> ImageSize.of(stored, stream).stream())
+                .mapToLong(ImageSize::dataBytes)
+                .sum();
+    }
+
+    /** Truncates the file that the image replaces, if the two do not fit side by side. */
+    void emptyIfInTheWay(Path old) throws IOException {
+        long needed = dataBytes(stored, List.of(stream));
+        if (needed + needed / 8 > old.toFile().getUsableSpace()) {
+            Files.write(old, new byte[0]);
+        }
     }
 
     private static Path partialFile(StoredDump stored, Path folder) {
         return folder.resolve(".holdfast_new_" + stored.job());
     }
 
-    /** The restore to a device has no undo, so all that can be checked is checked first. */
+    /** A device is overwritten in place, so all that can be checked is checked first. */
     void requireFits(Path device) throws IOException {
         if (DiskUsers.isReadOnly(device)) {
             throw JobFailed.refusal(

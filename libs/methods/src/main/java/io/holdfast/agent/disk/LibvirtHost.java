@@ -11,11 +11,14 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
@@ -230,17 +233,8 @@ final class LibvirtHost {
         Map<Path, String> disks = new HashMap<>();
         for (String uuid : savedGuests()) {
             GuestDefinition saved = new GuestDefinition(virsh("dumpxml", uuid));
-            for (GuestDefinition.Disk disk :
-                    Iterables.concat(saved.disks(), saved.readOnlyMedia())) {
-                Optional<Path> top = path(disk).filter(Files::exists);
-                // libvirt lists backing files only of running guests.
-                for (Path used :
-                        top.isEmpty()
-                                ? List.<Path>of()
-                                : new QemuImage(top.get(), disk.format())
-                                        .backingChain(quietMonitor)) {
-                    disks.put(used, "'" + saved.value("name") + "'");
-                }
+            for (Path used : filesOf(saved)) {
+                disks.put(used, "'" + saved.value("name") + "'");
             }
         }
         String guest = "";
@@ -252,6 +246,36 @@ final class LibvirtHost {
             }
         }
         return disks;
+    }
+
+    /** A guest's files and devices, with their backing files, which libvirt lists only for running guests. */
+    private List<Path> filesOf(GuestDefinition guest) throws IOException {
+        List<Path> files = new ArrayList<>();
+        for (GuestDefinition.Disk disk : Iterables.concat(guest.disks(), guest.readOnlyMedia())) {
+            Optional<Path> top = path(disk).filter(Files::exists);
+            if (top.isPresent()) {
+                files.addAll(new QemuImage(top.get(), disk.format()).backingChain(quietMonitor));
+            }
+        }
+        return files;
+    }
+
+    /** The real paths of what any guest has, running or not. */
+    Set<Path> filesOfAllGuests() throws IOException {
+        List<Path> files = new ArrayList<>(disksInUse().keySet());
+        for (String uuid : virsh("list", "--all", "--uuid").lines().map(String::strip).toList()) {
+            files.addAll(filesOf(new GuestDefinition(virsh("dumpxml", uuid, "--inactive"))));
+        }
+        Set<Path> real = new HashSet<>();
+        for (Path file : files) {
+            real.add(Files.exists(file) ? file.toRealPath() : file);
+        }
+        return real;
+    }
+
+    /** A saved guest counts: its memory would be resumed over other disks, and corrupt them. */
+    boolean isInUse(String uuid) throws IOException {
+        return isActive(uuid) || savedGuests().contains(uuid);
     }
 
     /** A disk's file or device; empty for a network disk. @throws JobFailed if its pool or volume is missing */

@@ -1,7 +1,9 @@
 package io.holdfast.agent.disk;
 
 import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.method.UndoFolder;
 import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.DatabaseNames;
@@ -15,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -161,6 +164,10 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
                     .run(output.has(GuestRestore.ADAPT_FLAG));
         }
         try (WarmDisks warm = new WarmDisks(home, GuestRestore.warmTarget(name), stored)) {
+            Optional<UndoFolder> undone = stored.undoneRestore(home);
+            if (undone.isPresent()) {
+                return FormerGuest.bringBack(host, home, stored, name, undone.get());
+            }
             Path folder =
                     chosenFolder
                             .or(() ->
@@ -169,9 +176,14 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
                                             .filter(Files::isDirectory)
                                             .findFirst())
                             .orElse(host.imageFolder());
-            GuestRestore restore = new GuestRestore(host, stored, name, folder, warm);
+            GuestRestore restore = new GuestRestore(host, home, stored, name, folder, warm);
             return output.has(RestoreFlags.WARM) ? restore.follow() : restore.run(output);
         }
+    }
+
+    @Override
+    public void discardAside(Map<String, String> aside, JobMonitor monitor) throws IOException {
+        FormerGuest.discard(new LibvirtHost(home), aside, monitor);
     }
 
     /**

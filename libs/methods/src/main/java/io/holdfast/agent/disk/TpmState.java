@@ -24,11 +24,16 @@ record TpmState(Path restored, Path target) {
     void install(StoredDump stored) throws IOException {
         createFolder(target.resolveSibling(""));
         if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
-            Path former = Files.move(target, Path.of(target + ".before-" + stored.job()));
+            Path former = Files.move(target, formerPath(target, stored.job().toString()));
             stored.monitor().say("libvirt", "the former TPM state is kept as " + former);
         }
         DurableFile.writePrivate(target, Files.readAllBytes(restored));
         Files.delete(restored);
+    }
+
+    /** Where a job keeps the state that it replaces. */
+    static Path formerPath(Path target, String job) {
+        return Path.of(target + ".before-" + job);
     }
 
     /** Creates folders that swtpm's user can enter, whatever the agent's umask. */

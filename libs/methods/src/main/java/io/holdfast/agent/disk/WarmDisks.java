@@ -1,5 +1,6 @@
 package io.holdfast.agent.disk;
 
+import com.google.common.collect.Maps;
 import io.holdfast.agent.files.FreeSpaceCheck;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StoredImage;
@@ -13,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** The warm copy of a disk or a guest: its record, and the update of its disks to one backup. Holds the record until it is closed. */
 final class WarmDisks implements AutoCloseable {
@@ -102,6 +104,16 @@ final class WarmDisks implements AutoCloseable {
         if (other.isPresent()) {
             throw WarmCopy.inUse(other.get().finding());
         }
+        if (!foreignDisks().isEmpty()) {
+            stored.requireSaved();
+        }
+    }
+
+    /** The inspected disks that have somebody else's data. */
+    Set<String> foreignDisks() {
+        return Set.copyOf(
+                Maps.filterValues(disks, disk -> disk.condition() == WarmDisk.Condition.FOREIGN)
+                        .keySet());
     }
 
     /** Refuses a folder that cannot take those disks that become new files. */
@@ -111,9 +123,14 @@ final class WarmDisks implements AutoCloseable {
             ImageRestorer.requireSpace(stored, List.of(), folder);
             long needed = 0;
             for (WarmDisk disk : anew) {
-                // A resized disk is deleted first. Somebody else's is given up only if all fits.
-                boolean isOwn = disk.condition() == WarmDisk.Condition.INTACT;
-                needed += disk.bytesToWrite() - (isOwn ? Files.size(disk.target().path()) : 0);
+                // The old file is deleted first.
+                boolean mayGo =
+                        disk.condition() == WarmDisk.Condition.INTACT
+                                || (disk.condition() == WarmDisk.Condition.FOREIGN
+                                        && stored.mayClearTarget());
+                needed +=
+                        disk.bytesToWrite()
+                                - (mayGo ? FreeSpaceCheck.allocatedBytes(disk.target().path()) : 0);
             }
             FreeSpaceCheck.require(folder, needed, stored.monitor());
         }

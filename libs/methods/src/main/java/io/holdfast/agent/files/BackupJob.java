@@ -8,6 +8,7 @@ import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.common.TempFileFolder;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
@@ -156,7 +157,18 @@ public final class BackupJob {
             Set<ChunkId> lostChunks,
             JobMonitor monitor,
             InstantSource clock,
+            Selection selection,
             Hook hook) {}
+
+    /** Narrows a backup to some files and their folders. Thread-safe. */
+    interface Selection {
+        Selection ALL = (_, _) -> true;
+
+        boolean includes(byte[] folder, byte[] name);
+
+        /** Receives each entry of the piece. */
+        default void stored(FolderInProgress folder, ManifestEntry entry) {}
+    }
 
     /** Lets a test act between two steps. */
     interface Hook {
@@ -243,6 +255,15 @@ public final class BackupJob {
 
     /** Like {@link #run()}, for a resolved source that is read through a snapshot view. */
     Result run(Path source, SnapshotView view) throws IOException {
+        return run(source, view, Selection.ALL);
+    }
+
+    /** Like {@link #run()}, for some of the source's files. */
+    Result run(Selection selection) throws IOException {
+        return run(resolveSource(spec, monitor), SnapshotView.NONE, selection);
+    }
+
+    private Result run(Path source, SnapshotView view, Selection selection) throws IOException {
         monitor.session(storage);
         Files.createDirectories(spec.cacheFolder()); // people delete caches
         FileCache.Key cacheKey =
@@ -278,6 +299,7 @@ public final class BackupJob {
                                 lostChunks,
                                 monitor,
                                 clock,
+                                selection,
                                 hook);
                 BackupTreeReader tree =
                         new BackupTreeReader(walk, scanner, known, cacheWriter, summary);

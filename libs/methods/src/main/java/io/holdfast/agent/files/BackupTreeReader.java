@@ -175,12 +175,15 @@ final class BackupTreeReader implements PieceWriter.Source {
                         "Source " + source + " could not be read; nothing was backed up");
             }
             FileScanner.Rules rules = spec.rules();
-            writer.setExclusions(
-                    new Exclusions(
-                            rules.exclude(),
-                            rules.excludeCaches(),
-                            rules.excludeLarger(),
-                            skipped.list()));
+            // What a selection lacks may well have existed, so no exact restore must remove it.
+            if (pass.selection().equals(BackupJob.Selection.ALL)) {
+                writer.setExclusions(
+                        new Exclusions(
+                                rules.exclude(),
+                                rules.excludeCaches(),
+                                rules.excludeLarger(),
+                                skipped.list()));
+            }
             return new PieceWriter.Contents(entry, sourceBytes.sum(), fileCount.sum());
         } finally {
             workers.forEach(Worker::close);
@@ -279,6 +282,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             heapBudget.add(folder, more);
         }
         folder.add(entry);
+        pass.selection().stored(folder, entry);
         return true;
     }
 
@@ -331,11 +335,10 @@ final class BackupTreeReader implements PieceWriter.Source {
                 if (!list(folder, path, listing)) {
                     return;
                 }
-                names =
-                        sliceIfLarge(
-                                folder,
-                                Iterators.filter(
-                                        listing.sorted(), nameFilter(folder, path, listing)::test));
+                Predicate<byte[]> wanted =
+                        nameFilter(folder, path, listing)
+                                .and(name -> pass.selection().includes(path, name));
+                names = sliceIfLarge(folder, Iterators.filter(listing.sorted(), wanted::test));
             }
             processEntries(folder, path, names);
         }

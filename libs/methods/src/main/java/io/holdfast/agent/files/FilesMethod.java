@@ -1,7 +1,9 @@
 package io.holdfast.agent.files;
 
+import com.google.protobuf.ByteString;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.method.UndoFolder;
 import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.BackupOrder;
@@ -22,6 +24,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -93,8 +96,31 @@ public final class FilesMethod implements Method {
     @Override
     public Transfer source(Backup backup) {
         BackupJob.Spec spec = spec(backup);
-        return (storage, monitor) ->
-                outcome(new BackupJob(spec, backup.keys(), storage, monitor, clock).run());
+        Optional<UndoFolder> undo = undoFolder(backup.order().getUndoOf());
+        return (storage, monitor) -> {
+            BackupJob job = new BackupJob(spec, backup.keys(), storage, monitor, clock);
+            if (undo.isEmpty()) {
+                return outcome(job.run());
+            }
+            try (SavedFiles files = new SavedFiles(undo.get())) {
+                return outcome(files.backUp(job));
+            }
+        };
+    }
+
+    @Override
+    public boolean savesFirst() {
+        return true;
+    }
+
+    private Path home() {
+        return cacheFolder.resolveSibling("");
+    }
+
+    private Optional<UndoFolder> undoFolder(ByteString restore) {
+        return restore.isEmpty()
+                ? Optional.empty()
+                : Optional.of(UndoFolder.of(home(), WireCodec.uuid(restore, "job id")));
     }
 
     /** Validates a backup order and converts it to a spec. */
@@ -129,7 +155,8 @@ public final class FilesMethod implements Method {
                 sources(input),
                 rules,
                 order.getMountedList(),
-                cacheFolder,
+                // An undo copy must not replace the file cache of its folder's backups.
+                undoFolder(order.getUndoOf()).map(UndoFolder::path).orElse(cacheFolder),
                 workers,
                 backup.piece().beside(),
                 input.has(Source.LOCAL_FILE_SYSTEMS));
@@ -195,28 +222,55 @@ public final class FilesMethod implements Method {
             if (spec.foreign() && output.param("copy").isEmpty()) {
                 TargetSymlinkTrace.requireNoSymlinks(spec.target());
             }
-            Path home = cacheFolder.resolveSibling("");
+            Path home = home();
             String name = RestoreRoot.normalize(target);
+            boolean isForUndo =
+                    spec.overwrite().replaces()
+                            && order.getUndo() != RestoreOrder.Undo.UNDO_UNSPECIFIED;
             TargetSync.Options sync =
-                    mode != TargetSync.Mode.ADD || WarmCopy.exists(home, name)
-                            ? new TargetSync.Options(mode, home, name)
+                    mode != TargetSync.Mode.ADD || isForUndo || WarmCopy.exists(home, name)
+                            ? new TargetSync.Options(
+                                    mode,
+                                    home,
+                                    name,
+                                    order.getUndo(),
+                                    undoFolder(order.getUndoes()).map(CreatedFiles::new))
                             : null;
             if (order.getDryRun()) {
                 RestorePreview.Result seen =
-                        new RestorePreview(spec, restore.key(), storage, monitor, sync).run();
+                        new RestorePreview(
+                                        spec,
+                                        restore.key(),
+                                        storage,
+                                        monitor,
+                                        sync,
+                                        RestorePreview.Changes.IGNORED)
+                                .run();
                 return withCautions(
                         outcome(seen, folder, monitor.warnings()),
                         order,
                         seen.privileged(),
                         seen.symlinkNotice());
             }
+            if (sync != null
+                    && isForUndo
+                    && order.getUndo() == RestoreOrder.Undo.REQUIRED
+                    && UndoSurvey.run(spec, sync, restore, storage, monitor)) {
+                return UndoFolder.unsaved().setUnsavedInParent(!folder.equals(target));
+            }
             if (order.hasGrant()) {
                 RestoreSpaceBudget.enforceReserve(folder, monitor);
             }
-            RestoreJob.Result done =
-                    new RestoreJob(spec, restore.key(), storage, monitor, sync).run();
+            RestoreJob.Result done;
+            try {
+                done = new RestoreJob(spec, restore.key(), storage, monitor, sync).run();
+            } finally {
+                if (order.getUndo() == RestoreOrder.Undo.REQUIRED) {
+                    UndoFolder.of(home, id).delete(); // without an undo copy, nothing refers to it
+                }
+            }
             return withCautions(
-                    withRemovals(outcome(done), done.removed()),
+                    withChanges(outcome(done), done.changes()),
                     order,
                     done.privileged(),
                     done.symlinkNotice());
@@ -243,15 +297,13 @@ public final class FilesMethod implements Method {
         }
     }
 
-    private static Outcome.Builder withRemovals(Outcome.Builder outcome, long removed) {
-        return removed == 0
+    private static Outcome.Builder withChanges(Outcome.Builder outcome, String changes) {
+        return changes.isEmpty()
                 ? outcome
                 : outcome.setMessage(
-                        "Files and folders removed, because the backup does not have them: "
-                                + removed
-                                + (outcome.getMessage().isEmpty()
-                                        ? ""
-                                        : ". " + outcome.getMessage()));
+                        outcome.getMessage().isEmpty()
+                                ? changes
+                                : outcome.getMessage() + ". " + changes);
     }
 
     private static boolean isForeign(RestoreOrder order) {

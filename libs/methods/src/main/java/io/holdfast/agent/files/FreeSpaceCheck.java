@@ -28,4 +28,10 @@ public final class FreeSpaceCheck {
             monitor.warn(shortage + ". It fits only if that file system compresses or grows");
         }
     }
+
+    /** The space that deleting a file frees: none if it has another name. */
+    public static long allocatedBytes(Path file) throws IOException {
+        FileScanner.Stat stat = Posix.stat(Posix.AT_FDCWD, PathBytes.of(file));
+        return stat.links() == 1 ? stat.blocks() * 512 : 0;
+    }
 }

@@ -1,12 +1,18 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /** Inspects what exists in a restore's target, and decides whether it stays. */
 final class OverwriteCheck {
+    private static final FileScanner SCANNER = new FileScanner(FileScanner.Rules.of(List.of()));
+
     private OverwriteCheck() {}
 
     /** Compares an existing file with an entry of the same type, size and time. */
@@ -106,5 +112,33 @@ final class OverwriteCheck {
         return existing.type() == backup.type()
                 && existing.modified().equals(backup.attributes().modified())
                 && (backup.type() != ManifestEntry.Type.FILE || existing.size() == backup.size());
+    }
+
+    /**
+     * Whether a file has the entry's permissions, owner and extended attributes.
+     *
+     * @param name empty for the folder itself
+     */
+    static boolean hasAttributes(
+            ManifestEntry entry,
+            int folderFd,
+            byte[] name,
+            FileScanner.Stat stat,
+            OwnerMapper owners)
+            throws IOException {
+        FileAttributes wanted = entry.attributes();
+        SortedMap<String, byte[]> xattrs = SCANNER.xattrs(folderFd, name);
+        if (!wanted.xattrs().containsKey(FileScanner.SELINUX_LABEL)
+                && xattrs.containsKey(FileScanner.SELINUX_LABEL)) {
+            xattrs.remove(FileScanner.SELINUX_LABEL); // a new file would get one too
+        }
+        return (stat.mode() & 07777) == wanted.mode()
+                && (!Posix.isRoot()
+                        || (stat.uid() == owners.uid(wanted) && stat.gid() == owners.gid(wanted)))
+                && xattrs.keySet().equals(wanted.xattrs().keySet())
+                && xattrs.entrySet().stream()
+                        .allMatch(xattr ->
+                                Arrays.equals(
+                                        xattr.getValue(), wanted.xattrs().get(xattr.getKey())));
     }
 }

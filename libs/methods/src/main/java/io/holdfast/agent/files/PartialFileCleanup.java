@@ -41,6 +41,16 @@ final class PartialFileCleanup {
         return RestoreFolderManager.utf8(NAME_PREFIX + job + "-" + number);
     }
 
+    /** Whether something with a temporary name is a killed restore's. */
+    static boolean isStale(FileScanner.Stat found) {
+        return AGENT_START.filter(start -> isStale(found, start)).isPresent();
+    }
+
+    private static boolean isStale(FileScanner.Stat found, Instant before) {
+        return found.uid() == Posix.effectiveUid()
+                && found.changed().seconds() < before.getEpochSecond();
+    }
+
     /** Removes stale partial files from a folder, on a best-effort basis. */
     static void removeStale(int folderFd, byte[] path) throws Posix.Failure {
         if (AGENT_START.isPresent()) {
@@ -59,8 +69,7 @@ final class PartialFileCleanup {
                         PartialFileCleanup::isTemporaryName)) {
             try {
                 FileScanner.Stat found = Posix.stat(folderFd, name);
-                if (found.uid() != Posix.effectiveUid()
-                        || found.changed().seconds() >= before.getEpochSecond()) {
+                if (!isStale(found, before)) {
                     continue;
                 }
                 boolean isFolder = (found.mode() & Posix.S_IFMT) == Posix.S_IFDIR;

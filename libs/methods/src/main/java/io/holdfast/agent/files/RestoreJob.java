@@ -118,6 +118,7 @@ public final class RestoreJob {
      * @param kept existing files that were left unchanged
      * @param errors files that were not restored completely; each is logged
      * @param symlinkNotice a sentence with the target's real path if symlinks led there; otherwise empty
+     * @param changes a sentence with the numbers of replaced and removed files; empty if there are none
      */
     public record Result(
             long files,
@@ -128,7 +129,7 @@ public final class RestoreJob {
             long firstByteMillis,
             PrivilegedFileCounts privileged,
             String symlinkNotice,
-            long removed) {}
+            String changes) {}
 
     /** The time to first byte is measured from this call. */
     public RestoreJob(Spec spec, PieceKey key, FrameSource storage, JobMonitor monitor) {
@@ -165,7 +166,7 @@ public final class RestoreJob {
     public Result run() throws IOException {
         monitor.phase("restore");
         PrivilegedFileCounts privileged;
-        long removed = 0;
+        String changes = "";
         try (PieceReader piece =
                 PieceReader.open(storage, key, spec.pieceHeader(), monitor::checkCancelled)) {
             UUID found = piece.header().record().piece();
@@ -186,7 +187,6 @@ public final class RestoreJob {
                 }
                 EmptyTargetCheck.check(fd, spec, piece, start);
                 if (sync != null) {
-                    sync.check();
                     sync.begin();
                     monitor.phase("restore");
                 }
@@ -205,8 +205,8 @@ public final class RestoreJob {
                 // could not restore.
                 if (sync != null && monitor.errors() == 0) {
                     sync.finish();
-                    removed = sync.removed();
                 }
+                changes = sync == null ? "" : describeChanges(sync);
             } finally {
                 Posix.close(fd);
             }
@@ -220,7 +220,17 @@ public final class RestoreJob {
                 context.firstByteMillis(),
                 privileged,
                 symlinkTrace.symlinkNotice(),
-                removed);
+                changes);
+    }
+
+    private static String describeChanges(TargetSync sync) {
+        return sync.replaced() + sync.removed() + sync.renamed() == 0
+                ? ""
+                : "Replaced %s%s and removed %d"
+                        .formatted(
+                                sync.replaced() + (sync.replaced() == 1 ? " file" : " files"),
+                                sync.renamed() == 0 ? "" : ", renamed " + sync.renamed(),
+                                sync.removed());
     }
 
     private int openTarget() throws IOException {

@@ -7,6 +7,7 @@ import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
+import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
@@ -29,10 +30,34 @@ public final class RestorePreview {
     private PrivilegedFileCounts privileged = PrivilegedFileCounts.NONE;
     private final TargetSync.@Nullable Options syncOptions;
     private @Nullable TargetSync sync;
+    private final Changes changes;
     private long created;
     private long replaced;
     private long kept;
     private long bytes;
+
+    /** Receives what the restore would do to each path below its target. */
+    interface Changes {
+        Changes IGNORED =
+                new Changes() {
+                    @Override
+                    public void lose(byte[] path, boolean isOfWarmCopy) {}
+
+                    @Override
+                    public void create(byte[] path, boolean isFolder) {}
+
+                    @Override
+                    public void touch(byte[] folder) {}
+                };
+
+        /** A file would be replaced or removed, or a folder would be removed or get other attributes. */
+        void lose(byte[] path, boolean isOfWarmCopy);
+
+        void create(byte[] path, boolean isFolder) throws IOException;
+
+        /** A folder would only get another time. */
+        void touch(byte[] folder);
+    }
 
     /**
      * The predicted result of the restore.
@@ -69,7 +94,7 @@ public final class RestorePreview {
 
     public RestorePreview(
             RestoreJob.Spec spec, PieceKey key, FrameSource storage, JobMonitor monitor) {
-        this(spec, key, storage, monitor, null);
+        this(spec, key, storage, monitor, null, Changes.IGNORED);
     }
 
     RestorePreview(
@@ -77,7 +102,9 @@ public final class RestorePreview {
             PieceKey key,
             FrameSource storage,
             JobMonitor monitor,
-            TargetSync.@Nullable Options syncOptions) {
+            TargetSync.@Nullable Options syncOptions,
+            Changes changes) {
+        this.changes = changes;
         this.syncOptions = syncOptions;
         this.spec = spec;
         this.key = key;
@@ -109,7 +136,7 @@ public final class RestorePreview {
      */
     public Result run() throws IOException {
         monitor.phase("compare");
-        int target = openTarget();
+        int target = openTarget(spec, symlinkTrace);
         try (PieceReader piece =
                         PieceReader.open(
                                 storage, key, spec.pieceHeader(), monitor::checkCancelled);
@@ -126,6 +153,12 @@ public final class RestorePreview {
             ManifestEntry top = start.top();
             IncludeFilter include = start.include();
             if (top.type() == ManifestEntry.Type.DIRECTORY) {
+                if (target >= 0
+                        && include.includesEverything()
+                        && (spec.from().isEmpty() || (sync != null && sync.removes()))
+                        && !include.isBounded()) {
+                    previewAttributes(TreePath.ROOT, top, targetFolders);
+                }
                 previewTree(
                         piece,
                         new Folder(TreePath.ROOT, top, target >= 0),
@@ -140,7 +173,7 @@ public final class RestorePreview {
             }
             include.reportNotFound(monitor);
             if (sync != null) {
-                sync.preview();
+                sync.preview(changes);
             }
         } finally {
             if (sync != null) {
@@ -162,7 +195,8 @@ public final class RestorePreview {
     }
 
     /** Returns -1 if the target does not exist. */
-    private int openTarget() throws IOException {
+    static int openTarget(RestoreJob.Spec spec, TargetSymlinkTrace symlinkTrace)
+            throws IOException {
         try {
             return RestoreFolderManager.openTarget(spec.target(), false, symlinkTrace);
         } catch (Posix.Failure e) {
@@ -227,11 +261,13 @@ public final class RestorePreview {
                                     "The backup has too many folders in %s to check; name a path with --include"
                                             .formatted(PathBytes.text(folder.at().bytes())));
                         }
-                        below.add(
-                                new Folder(
-                                        at,
-                                        entry,
-                                        folder.exists() && checkFolderExists(at, targetFolders)));
+                        boolean exists = folder.exists() && checkFolderExists(at, targetFolders);
+                        if (!exists) {
+                            changes.create(at.bytes(), true);
+                        } else if (wanted) {
+                            previewAttributes(at, entry, targetFolders);
+                        }
+                        below.add(new Folder(at, entry, exists));
                         kilobytes += RestoreJob.heapKilobytes(entry);
                     }
                 }
@@ -243,6 +279,23 @@ public final class RestorePreview {
                 reportDamage(folder, e);
             }
             below.reversed().forEach(waiting::push);
+        }
+    }
+
+    /** Reports an existing folder whose attributes would change. */
+    private void previewAttributes(TreePath at, ManifestEntry entry, FolderHandles targetFolders)
+            throws IOException {
+        if (sync == null
+                || spec.overwrite() == Overwrite.NEVER
+                || spec.overwrite() == Overwrite.OLDER) {
+            return;
+        }
+        int fd = targetFolders.open(at.bytes());
+        FileScanner.Stat stat = Posix.fstat(fd, at.bytes());
+        if (!OverwriteCheck.hasAttributes(entry, fd, new byte[0], stat, ownerMapper)) {
+            changes.lose(at.bytes(), sync.isWarmCopy());
+        } else if (!OverwriteCheck.looksUnchanged(entry, stat)) {
+            changes.touch(at.bytes());
         }
     }
 
@@ -262,6 +315,9 @@ public final class RestorePreview {
 
     /** Whether the restore would remove what is in an entry's way. If not, logs an error. */
     private boolean wouldRemove(TreePath at, String error) throws IOException {
+        if (syncOptions != null && syncOptions.undoes().isPresent()) {
+            return true; // the undone restore has put it there
+        }
         if (sync != null && sync.removes()) {
             return sync.isRemovable(at);
         }
@@ -310,10 +366,12 @@ public final class RestorePreview {
                 targetFolders == null ? null : OverwriteCheck.statOrNull(targetFolders, at.bytes());
         if (found != null && found.type() != ManifestEntry.Type.DIRECTORY) {
             replaced++;
+            changes.lose(at.bytes(), sync != null && sync.isUntouched(at.bytes(), found));
             monitor.info(at.bytes(), "would be replaced");
         } else if (found == null
                 || wouldRemove(at, "would not be restored: a folder is in the way")) {
             created++;
+            changes.create(at.bytes(), false);
         } else {
             return;
         }

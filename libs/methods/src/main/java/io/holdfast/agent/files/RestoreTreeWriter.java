@@ -401,6 +401,10 @@ final class RestoreTreeWriter {
                 monitor.countUnchanged();
                 return;
             }
+            if (sync != null && !sync.mayWrite(folders, treePath)) {
+                context.markFailed(entry);
+                return;
+            }
         } catch (Posix.Failure e) {
             context.markFailed(entry);
             monitor.error(treePath.bytes(), "not restored: " + e.getMessage());

@@ -6,6 +6,7 @@ import com.google.common.hash.Hashing;
 import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.Timestamp;
 import io.holdfast.common.DurableFile;
 import java.io.BufferedOutputStream;
 import java.io.FileOutputStream;
@@ -21,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The files of a warm copy as its last update left them, so that they can be compared with a backup without being read. Any
- * write changes a file's ctime, so an outdated index only knows fewer files. Not thread-safe.
+ * write changes a file's ctime, so an outdated index only knows fewer files. An index can also be a plain set of keys. Not
+ * thread-safe.
  */
 final class TargetIndex implements AutoCloseable {
     static final TargetIndex EMPTY = new TargetIndex(null, null);
@@ -125,6 +127,35 @@ final class TargetIndex implements AutoCloseable {
         return hasher.hash().asLong();
     }
 
+    /** Whether {@link Builder#add(long)} was given this key. Thread-safe. */
+    synchronized boolean contains(long key) throws IOException {
+        return index != null && !index.blockOffsets(key).isEmpty();
+    }
+
+    static long pathKey(byte[] path) {
+        return HASH.hashBytes(path).asLong();
+    }
+
+    /** The key of one version of a file, which is the same for the file and for a backup's entry of it. */
+    static long versionKey(byte[] path, FileScanner.Stat stat) throws IOException {
+        return versionKey(path, stat.type(), stat.size(), stat.modified());
+    }
+
+    static long versionKey(byte[] path, ManifestEntry entry) {
+        return versionKey(path, entry.type(), entry.size(), entry.attributes().modified());
+    }
+
+    private static long versionKey(
+            byte[] path, ManifestEntry.Type type, long size, Timestamp modified) {
+        return HASH.newHasher()
+                .putLong(type == ManifestEntry.Type.FILE ? size : -1)
+                .putLong(modified.seconds())
+                .putInt(modified.nanos())
+                .putBytes(path)
+                .hash()
+                .asLong();
+    }
+
     @Override
     public void close() throws IOException {
         if (file != null) {
@@ -146,6 +177,11 @@ final class TargetIndex implements AutoCloseable {
             long key = key(file, stat);
             entries.add(key, stat.ctimeNanos());
             entries.add(key, entryHash(stat, entry));
+        }
+
+        /** Thread-safe. */
+        synchronized void add(long key) {
+            entries.add(key, entries.count()); // an index has no two equal entries
         }
 
         /** Replaces the index durably. */

@@ -3,56 +3,46 @@ package io.holdfast.agent.files;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.stream.WarmCopy;
-import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Timestamp;
+import io.holdfast.standard.Overwrite;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.concurrent.TimeUnit;
 
 /**
- * The steps that make a restore exact, and that keep a warm copy: before it, the check that nobody else has written to the
- * copy; during it, the comparison by {@link TargetIndex}; after it, the removal of what the backup lacks. Used by one thread.
+ * The steps of a restore over existing files. Before it: the check that nobody else has written to a warm copy, renames, and the
+ * making of space. During it: the comparison by {@link TargetIndex}, and the check that what it replaces is saved. After it: the
+ * removal of what the backup lacks. Used by one thread.
  */
 final class TargetSync implements AutoCloseable {
-    private static final String INDEX_FILE = "index";
-    private static final String CLOCK_FILE = "clock";
-
     /** About 15 MB. Further files with several names are written again. */
     private static final int MAX_KEPT_INODES = 250_000;
-
-    /** The note with the start of an unfinished update, in epoch nanoseconds. */
-    private static final String UPDATING_SINCE_NOTE = "since";
 
     private final Options options;
     private final RestoreJob.Spec spec;
     private final JobMonitor monitor;
     private final int targetFd;
     private final TargetWalk walk;
-    private final WarmCopy record;
-    private final Optional<Long> interruptedSince;
-    private final TargetIndex index;
+    private final ExpendableFiles files;
+    private final TargetRenamer renamer;
+    private final long backupBytes;
     private final boolean sparesOthers;
 
     /** Of the kept files with several names, so that names which the backup has apart are separated. */
     private final Set<Long> keptInodes = new HashSet<>();
 
-    private final FileScanner scanner = new FileScanner(FileScanner.Rules.of(List.of()));
-
-    /** Whether {@link #check} has found only names that the backup has too, so that no walk needs to look for others. */
+    /** Whether a walk has found only names that the backup has too, so that no other needs to look for more. */
     private boolean hasOnlyStoredNames;
 
+    private long replaced;
     private long removed;
     private long unjudged;
     private long beyondMountPoints;
@@ -73,13 +63,27 @@ final class TargetSync implements AutoCloseable {
         boolean isWarm() {
             return this == WARM || this == WARM_OVERWRITE;
         }
+
+        boolean sparesOthers(boolean isWarmCopy) {
+            return this == WARM || (this == GUARDED && isWarmCopy);
+        }
     }
 
     /**
      * @param home the agent's folder for data
      * @param name names the target's {@link WarmCopy}
+     * @param undoes what the restore that this one takes back has created
      */
-    record Options(Mode mode, Path home, String name) {}
+    record Options(
+            Mode mode,
+            Path home,
+            String name,
+            RestoreOrder.Undo undo,
+            Optional<CreatedFiles> undoes) {
+        boolean isUndoable() {
+            return undo == RestoreOrder.Undo.REQUIRED || undo == RestoreOrder.Undo.SAVED;
+        }
+    }
 
     /** @param targetFd closed by the caller */
     TargetSync(
@@ -103,26 +107,23 @@ final class TargetSync implements AutoCloseable {
         if (options.mode() == Mode.DELETE) {
             EmptyTargetCheck.requireCopy(targetFd, spec, piece, root);
         }
-        this.record = WarmCopy.open(options.home(), options.name(), monitor);
-        try {
-            Optional<WarmCopy.State> state = record.state();
-            this.interruptedSince =
-                    state.map(known -> known.notes().get(UPDATING_SINCE_NOTE)).map(Long::valueOf);
-            this.sparesOthers =
-                    options.mode() == Mode.WARM
-                            || (options.mode() == Mode.GUARDED && state.isPresent());
-            this.index =
-                    state.isPresent()
-                            ? TargetIndex.open(record.file(INDEX_FILE))
-                            : TargetIndex.EMPTY;
-        } catch (IOException | RuntimeException e) {
-            record.close();
-            throw e;
-        }
+        this.renamer = new TargetRenamer(spec, piece, root.include(), monitor);
+        this.backupBytes = piece.header().record().sizeBytes();
+        this.files = new ExpendableFiles(options, spec.job(), monitor);
+        this.sparesOthers = options.mode().sparesOthers(files.isWarmCopy());
     }
 
     boolean removes() {
         return options.mode() != Mode.ADD && walk.scope().isKnown();
+    }
+
+    boolean isWarmCopy() {
+        return files.isWarmCopy();
+    }
+
+    /** Whether the file is as an update of the warm copy has left it. */
+    boolean isUntouched(byte[] path, FileScanner.Stat stat) throws IOException {
+        return files.isUntouched(path, stat);
     }
 
     /** How many files and folders were removed, or would be. */
@@ -130,25 +131,39 @@ final class TargetSync implements AutoCloseable {
         return removed;
     }
 
+    long replaced() {
+        return replaced;
+    }
+
+    long renamed() {
+        return renamer.renamedCount();
+    }
+
     /** Refuses a warm copy to which somebody else has written. */
     void check() throws IOException {
-        if (!sparesOthers) {
-            return;
+        if (sparesOthers) {
+            inspect();
         }
+    }
+
+    /** Walks the target for {@link #check} and for the {@link TargetRenamer}. */
+    private void inspect() throws IOException {
         monitor.phase("compare");
-        boolean isRecorded = record.state().isPresent();
         boolean[] hasEqualFiles = {false};
-        hasOnlyStoredNames = true;
-        walk.run(
+        boolean[] hasOtherNames = {options.mode() == Mode.ADD};
+        TargetWalk.Visitor visitor =
                 new TargetWalk.Visitor() {
                     @Override
                     public void inBoth(byte[] path, FileScanner.Stat stat, ManifestEntry entry)
                             throws IOException {
-                        if (!isRecorded && OverwriteCheck.looksUnchanged(entry, stat)) {
+                        renamer.inBoth(path, stat, entry);
+                        if (!sparesOthers) {
+                            return;
+                        }
+                        if (!files.isWarmCopy() && OverwriteCheck.looksUnchanged(entry, stat)) {
                             hasEqualFiles[0] = true; // the error names one that differs
-                        } else if (!index.isUntouched(path, stat)
-                                && !isFromInterruptedUpdate(
-                                        path, stat, entry.attributes().modified())) {
+                        } else if (!files.isUntouched(path, stat)
+                                && !files.mayBeWrittenFrom(entry, stat)) {
                             throw foreignWrite(path);
                         }
                     }
@@ -156,17 +171,29 @@ final class TargetSync implements AutoCloseable {
                     @Override
                     public void extra(int parentFd, byte[] path, FileScanner.Stat stat)
                             throws IOException {
-                        hasOnlyStoredNames = false;
+                        hasOtherNames[0] = true;
                         if (removes()) {
                             requireOwn(path, stat);
+                            renamer.extra(parentFd, path, stat);
                         }
                     }
 
                     @Override
-                    public void kept(byte[] path, String reason) {
-                        hasOnlyStoredNames = false;
+                    public void missing(TreePath folder, ManifestEntry entry) {
+                        renamer.missing(folder, entry);
                     }
-                });
+
+                    @Override
+                    public void kept(byte[] path, String reason) {
+                        hasOtherNames[0] = true;
+                    }
+                };
+        if (options.mode() == Mode.ADD) {
+            walk.runOverStored(visitor);
+        } else {
+            walk.run(visitor);
+        }
+        hasOnlyStoredNames = sparesOthers && !hasOtherNames[0];
         if (hasEqualFiles[0]) {
             throw WarmCopy.inUse(
                     PathBytes.text(spec.target())
@@ -174,57 +201,153 @@ final class TargetSync implements AutoCloseable {
         }
     }
 
-    /** An update gives a file the backup's time, whereas a write by others gives it the present time. */
-    private boolean isFromInterruptedUpdate(
-            byte[] path, FileScanner.Stat stat, Timestamp inBackup) {
-        return stat.modified().equals(inBackup)
-                ? interruptedSince.isPresent()
-                : isFromInterruptedUpdate(path, stat);
-    }
-
-    private boolean isFromInterruptedUpdate(byte[] path, FileScanner.Stat stat) {
-        return interruptedSince
-                .filter(since ->
-                        stat.mtimeNanos() < since
-                                || new String(path, StandardCharsets.ISO_8859_1)
-                                        .endsWith(FileContentWriter.DAMAGED_SUFFIX))
-                .isPresent();
-    }
-
     private void requireOwn(byte[] path, FileScanner.Stat stat) throws IOException {
         if (sparesOthers
                 && stat.type() != ManifestEntry.Type.DIRECTORY
-                && !index.has(path, stat)
-                && !isFromInterruptedUpdate(path, stat)) {
+                && !files.isOwn(path, stat)) {
             throw foreignWrite(path);
         }
     }
 
-    private IOException foreignWrite(byte[] path) throws IOException {
+    private IOException foreignWrite(byte[] path) {
         String file = PathBytes.text(PathBytes.join(spec.target(), path));
         return WarmCopy.inUse(
-                record.state().isPresent()
+                files.isWarmCopy()
                         ? "Somebody else has written " + file
                         : "It is not a warm copy, and has data that the backup lacks, such as "
                                 + file);
     }
 
-    /** Records that the target is about to change. */
+    private boolean mayLose(byte[] path, FileScanner.Stat stat) throws IOException {
+        return !options.isUndoable()
+                || stat.type() == ManifestEntry.Type.DIRECTORY
+                || stat.type() == ManifestEntry.Type.SOCKET
+                || files.isOwn(path, stat)
+                || files.saved().has(path, stat);
+    }
+
+    /** Like {@link #mayLose}, and logs an error if not. */
+    private boolean isSaved(byte[] path, FileScanner.Stat stat) throws IOException {
+        boolean isSaved = mayLose(path, stat);
+        if (!isSaved) {
+            monitor.error(
+                    path,
+                    "stays as it is: it was written during the restore, so it is not saved. Stop what writes to it, or give it up with --no-undo");
+        }
+        return isSaved;
+    }
+
+    /** Makes the {@link #check}, records that the target is about to change, and clears the way for the backup's files. */
     void begin() throws IOException {
+        check();
         if (options.mode().isWarm() || sparesOthers) {
-            // The file system's clock is the one that dates the writes of others.
-            long now =
-                    Files.getLastModifiedTime(Files.write(record.file(CLOCK_FILE), new byte[1]))
-                            .to(TimeUnit.NANOSECONDS);
-            record.save(
-                    new WarmCopy.State(
-                            spec.piece(), false, Map.of(UPDATING_SINCE_NOTE, Long.toString(now))));
+            files.journal().begin();
+            files.record().save(new WarmCopy.State(spec.piece(), false, Map.of()));
+        }
+        if (options.undoes().isPresent()) {
+            removeCreated(options.undoes().get());
+        }
+        boolean mayClear = sparesOthers || options.undo() != RestoreOrder.Undo.UNDO_UNSPECIFIED;
+        if (!mayClear || (options.mode() == Mode.ADD && freeBytes() > backupBytes)) {
+            return;
+        }
+        try {
+            if (!sparesOthers) {
+                inspect();
+            }
+            renamer.rename(targetFd, this::mayRename);
+        } catch (IOException e) {
+            if (PieceReader.damage(e) == null) {
+                throw e;
+            }
+            return; // the restore reports the damage
+        }
+        makeSpace();
+    }
+
+    private boolean mayRename(byte[] from, FileScanner.Stat stat, byte[] to, ManifestEntry entry)
+            throws IOException {
+        files.journal().add(to, entry);
+        return mayLose(from, stat);
+    }
+
+    private long freeBytes() {
+        return PathBytes.path(Posix.procPath(targetFd, new byte[0])).toFile().getUsableSpace();
+    }
+
+    /** Where old and new files do not fit side by side, removes the extra ones now, and if need be those that are to be replaced. */
+    private void makeSpace() throws IOException {
+        long needed = renamer.bytesNeededBesideOldFiles();
+        needed += needed / 8;
+        if (removes() && needed > freeBytes()) {
+            walk.run(this::remove);
+            Posix.syncfs(targetFd, spec.target()); // some file systems free space only then
+        }
+        if (needed <= freeBytes()) {
+            return;
+        }
+        try (FolderHandles folders = new FolderHandles(targetFd)) {
+            walk.runOverStored(
+                    new TargetWalk.Visitor() {
+                        @Override
+                        public void inBoth(byte[] path, FileScanner.Stat stat, ManifestEntry entry)
+                                throws IOException {
+                            if (!OverwriteCheck.shouldKeep(spec.overwrite(), entry, stat)
+                                    && mayLose(path, stat)) {
+                                removeReplaced(folders, path);
+                            }
+                        }
+
+                        @Override
+                        public void extra(int parentFd, byte[] path, FileScanner.Stat stat) {}
+                    });
         }
     }
 
-    /** Whether the warm copy has this entry's file already. It spares most files of an update all further checks. */
+    private void removeReplaced(FolderHandles folders, byte[] path) {
+        try {
+            Posix.unlinkat(
+                    folders.open(RestoreFolderManager.parent(path)),
+                    RestoreFolderManager.fileName(path),
+                    false);
+            replaced++;
+        } catch (Posix.Failure e) {
+            // The restore then fails to replace it, and says why.
+        }
+    }
+
+    private void removeCreated(CreatedFiles created) throws IOException {
+        warnIfUnknown(created);
+        created.visit(
+                targetFd,
+                (parentFd, path, stat) -> {
+                    if (stat.type() != ManifestEntry.Type.DIRECTORY
+                            || isEmptyFolder(parentFd, path)) {
+                        remove(parentFd, path, stat);
+                    }
+                });
+    }
+
+    private void warnIfUnknown(CreatedFiles created) {
+        if (!created.isKnown()) {
+            monitor.warn(
+                    "The files that the restore has added stay, because this agent no longer has their list");
+        }
+    }
+
+    private static boolean isEmptyFolder(int parentFd, byte[] path) throws Posix.Failure {
+        int fd = openFolder(parentFd, path);
+        try {
+            PartialFileCleanup.removeStale(fd, path);
+            return Posix.isEmpty(fd, path);
+        } finally {
+            Posix.close(fd);
+        }
+    }
+
+    /** Whether the target is known to have this entry's file already. It spares most files of an update all further checks. */
     boolean isCurrent(FolderHandles folders, TreePath at, ManifestEntry entry) throws IOException {
-        if (index.isEmpty() || entry.hardlink() != 0) {
+        if ((files.index().isEmpty() && renamed() == 0) || entry.hardlink() != 0) {
             return false;
         }
         byte[] path = at.bytes();
@@ -232,7 +355,7 @@ final class TargetSync implements AutoCloseable {
         return stat != null
                 && stat.links() == 1
                 && OverwriteCheck.looksUnchanged(entry, stat)
-                && index.matches(path, stat, entry);
+                && (renamer.isRenamed(stat) || files.index().matches(path, stat, entry));
     }
 
     /**
@@ -242,6 +365,9 @@ final class TargetSync implements AutoCloseable {
      */
     boolean prepare(FolderHandles folders, TreePath at, ManifestEntry entry) throws IOException {
         byte[] path = at.bytes();
+        if (entry.type() != ManifestEntry.Type.DIRECTORY) {
+            files.journal().add(path, entry);
+        }
         FileScanner.Stat stat = OverwriteCheck.statOrNull(folders, path);
         if (stat == null) {
             return true;
@@ -251,13 +377,25 @@ final class TargetSync implements AutoCloseable {
         }
         if ((stat.type() == ManifestEntry.Type.DIRECTORY)
                 == (entry.type() == ManifestEntry.Type.DIRECTORY)) {
-            if (!isFromInterruptedUpdate(path, stat, entry.attributes().modified())) {
+            if (!files.mayBeWrittenFrom(entry, stat)) {
                 requireOwn(path, stat);
             }
         } else if (removes()) {
             return isRemovable(at) && walk.runAt(at, this::remove);
         }
         return true;
+    }
+
+    /** Whether an entry's file may be written, which replaces any that is there. If not, logs an error. */
+    boolean mayWrite(FolderHandles folders, TreePath at) throws IOException {
+        byte[] path = at.bytes();
+        FileScanner.Stat stat = OverwriteCheck.statOrNull(folders, path);
+        if (stat == null || stat.type() == ManifestEntry.Type.DIRECTORY) {
+            return true;
+        }
+        boolean mayReplace = sparesOthers || isSaved(path, stat);
+        replaced += mayReplace ? 1 : 0;
+        return mayReplace;
     }
 
     /** Whether all of a path that is in an entry's way may be removed. If not, logs an error that says why. */
@@ -295,12 +433,15 @@ final class TargetSync implements AutoCloseable {
         return isOwn;
     }
 
-    /** Extends a comparison of content by the index and, for an exact restore, by the attributes. */
+    /** Extends a comparison of content by the index, by the survey's result and, for an exact restore, by the attributes. */
     OverwriteCheck.Comparison comparison(OverwriteCheck.Comparison content, OwnerMapper owners) {
         return (entry, folderFd, at, stat) ->
-                (index.matches(at.bytes(), stat, entry)
+                (files.index().matches(at.bytes(), stat, entry)
+                                || (spec.overwrite() == Overwrite.CHANGED
+                                        && files.saved().isKept(at.bytes()))
                                 || ((options.mode() == Mode.ADD
-                                                || hasAttributes(entry, folderFd, at, stat, owners))
+                                                || OverwriteCheck.hasAttributes(
+                                                        entry, folderFd, at.name(), stat, owners))
                                         && content.isSame(entry, folderFd, at, stat)))
                         && (options.mode() == Mode.ADD || claimInode(stat));
     }
@@ -311,33 +452,24 @@ final class TargetSync implements AutoCloseable {
                 || (keptInodes.size() < MAX_KEPT_INODES && keptInodes.add(stat.inode()));
     }
 
-    private boolean hasAttributes(
-            ManifestEntry entry,
-            int folderFd,
-            TreePath at,
-            FileScanner.Stat stat,
-            OwnerMapper owners)
-            throws IOException {
-        FileAttributes wanted = entry.attributes();
-        SortedMap<String, byte[]> xattrs = scanner.xattrs(folderFd, at.name());
-        if (!wanted.xattrs().containsKey(FileScanner.SELINUX_LABEL)
-                && xattrs.containsKey(FileScanner.SELINUX_LABEL)) {
-            xattrs.remove(FileScanner.SELINUX_LABEL); // a new file would get one too
+    /** Logs and counts what the restore would remove. */
+    void preview(RestorePreview.Changes changes) throws IOException {
+        CreatedFiles.Visitor removal =
+                (_, path, stat) -> {
+                    removed++;
+                    monitor.info(path, "would be removed");
+                    changes.lose(
+                            path,
+                            stat.type() == ManifestEntry.Type.DIRECTORY
+                                    ? isWarmCopy()
+                                    : isUntouched(path, stat));
+                };
+        if (options.undoes().isPresent()) {
+            warnIfUnknown(options.undoes().get());
+            options.undoes().get().visit(targetFd, removal);
         }
-        return (stat.mode() & 07777) == wanted.mode()
-                && (!Posix.isRoot()
-                        || (stat.uid() == owners.uid(wanted) && stat.gid() == owners.gid(wanted)))
-                && xattrs.keySet().equals(wanted.xattrs().keySet())
-                && xattrs.entrySet().stream()
-                        .allMatch(xattr ->
-                                Arrays.equals(
-                                        xattr.getValue(), wanted.xattrs().get(xattr.getKey())));
-    }
-
-    /** Logs and counts what {@link #finish} would remove. */
-    void preview() throws IOException {
         if (options.mode() != Mode.ADD) {
-            walk.run(new Removal(true, (_, _, _) -> {}));
+            walk.run(new Removal(removal, (_, _, _) -> {}));
             warnOfLeftovers();
         }
     }
@@ -348,23 +480,29 @@ final class TargetSync implements AutoCloseable {
             if (options.mode() != Mode.ADD && !hasOnlyStoredNames) {
                 removeExtras((_, _, _) -> {});
             }
-            record.forget();
+            syncNames();
+            files.record().forget();
             return;
         }
-        try (TargetIndex.Builder next = new TargetIndex.Builder(record.file(INDEX_FILE))) {
+        try (TargetIndex.Builder next =
+                new TargetIndex.Builder(files.record().file(ExpendableFiles.INDEX_FILE))) {
             removeExtras(next::add);
+            syncNames();
             if (monitor.errors() == 0) {
                 next.commit();
-                record.save(new WarmCopy.State(spec.piece(), true, Map.of()));
+                files.record().save(new WarmCopy.State(spec.piece(), true, Map.of()));
             }
         }
     }
 
     private void removeExtras(RestoredFiles restored) throws IOException {
         monitor.phase("remove");
-        walk.run(new Removal(false, restored));
+        walk.run(new Removal(this::remove, restored));
         warnOfLeftovers();
-        if (removed > 0) {
+    }
+
+    private void syncNames() throws IOException {
+        if (removed > 0 || renamed() > 0) {
             Posix.syncfs(targetFd, spec.target());
         }
     }
@@ -385,8 +523,14 @@ final class TargetSync implements AutoCloseable {
     /** Keeps the folder's time, which the restore has already set. */
     private void remove(int parentFd, byte[] path, FileScanner.Stat stat) throws IOException {
         requireOwn(path, stat);
+        if (!isSaved(path, stat)) {
+            return;
+        }
         try {
             Timestamp folderTime = Posix.fstat(parentFd, path).modified();
+            if (stat.type() == ManifestEntry.Type.DIRECTORY) {
+                removeLeftovers(parentFd, path);
+            }
             Posix.unlinkat(
                     parentFd,
                     RestoreFolderManager.fileName(path),
@@ -402,16 +546,33 @@ final class TargetSync implements AutoCloseable {
         }
     }
 
+    private static void removeLeftovers(int parentFd, byte[] folder) throws Posix.Failure {
+        int fd = openFolder(parentFd, folder);
+        try {
+            PartialFileCleanup.removeStale(fd, folder);
+        } finally {
+            Posix.close(fd);
+        }
+    }
+
+    private static int openFolder(int parentFd, byte[] path) throws Posix.Failure {
+        return Posix.openat(
+                parentFd,
+                RestoreFolderManager.fileName(path),
+                Posix.O_DIRECTORY | Posix.O_NOFOLLOW,
+                0);
+    }
+
     private interface RestoredFiles {
         void add(byte[] path, FileScanner.Stat stat, ManifestEntry entry);
     }
 
     private final class Removal implements TargetWalk.Visitor {
-        private final boolean isDryRun;
+        private final CreatedFiles.Visitor removal;
         private final RestoredFiles restored;
 
-        Removal(boolean isDryRun, RestoredFiles restored) {
-            this.isDryRun = isDryRun;
+        Removal(CreatedFiles.Visitor removal, RestoredFiles restored) {
+            this.removal = removal;
             this.restored = restored;
         }
 
@@ -429,11 +590,8 @@ final class TargetSync implements AutoCloseable {
             if (!removes()) {
                 unjudged++;
                 monitor.info(path, "is not in the backup");
-            } else if (isDryRun) {
-                removed++;
-                monitor.info(path, "would be removed");
             } else {
-                remove(parentFd, path, stat);
+                removal.visit(parentFd, path, stat);
             }
         }
 
@@ -451,9 +609,8 @@ final class TargetSync implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        try (record;
-                walk) {
-            index.close();
+        try (walk) {
+            files.close();
         }
     }
 }

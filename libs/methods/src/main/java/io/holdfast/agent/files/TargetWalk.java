@@ -52,6 +52,9 @@ final class TargetWalk implements AutoCloseable {
 
         /** This would be extra, were it not beyond a mount point. */
         default void beyondMountPoint(byte[] path) {}
+
+        /** A folder of the target lacks this entry of the backup, whose name is unchecked and may not be chosen. */
+        default void missing(TreePath folder, ManifestEntry entry) {}
     }
 
     /** What it means in a folder that the backup lacks a name. */
@@ -87,17 +90,26 @@ final class TargetWalk implements AutoCloseable {
 
     /** Visits the whole target. */
     void run(Visitor visitor) throws IOException {
+        run(visitor, Reach.EXTRA);
+    }
+
+    /** Visits only the paths that the backup has. */
+    void runOverStored(Visitor visitor) throws IOException {
+        run(visitor, Reach.NOTHING);
+    }
+
+    private void run(Visitor visitor, Reach reach) throws IOException {
         ManifestEntry top = root.top();
         try {
             if (top.type() == ManifestEntry.Type.DIRECTORY) {
                 piece.expectWalk(top);
-                var _ = visitContents(TreePath.ROOT, top, Reach.EXTRA, visitor);
+                var _ = visitContents(TreePath.ROOT, top, reach, visitor);
             } else {
                 var _ =
                         visit(
                                 TreePath.ROOT.child(RestoreJob.singleFileName(piece)),
                                 top,
-                                Reach.EXTRA,
+                                reach,
                                 visitor);
             }
         } catch (UncheckedIOException e) {
@@ -139,7 +151,7 @@ final class TargetWalk implements AutoCloseable {
                 byte[] name = each.next();
                 while (entries.hasNext()
                         && Arrays.compareUnsigned(entries.peek().name(), name) < 0) {
-                    entries.next();
+                    visitor.missing(folder, entries.next());
                 }
                 boolean isStored = entries.hasNext() && Arrays.equals(entries.peek().name(), name);
                 isAllExtra &=
@@ -149,6 +161,7 @@ final class TargetWalk implements AutoCloseable {
                                 isExempt ? Reach.NOTHING : reach,
                                 visitor);
             }
+            entries.forEachRemaining(entry -> visitor.missing(folder, entry));
             return isAllExtra;
         }
     }
@@ -159,13 +172,15 @@ final class TargetWalk implements AutoCloseable {
         monitor.checkCancelled();
         byte[] path = at.bytes();
         boolean isChosen = root.include().includes(path);
-        if (PartialFileCleanup.isTemporaryName(at.name())
-                || (!isChosen && !root.include().leadsToInclude(path))) {
+        if (!isChosen && !root.include().leadsToInclude(path)) {
             return false;
         }
         FileScanner.Stat stat = OverwriteCheck.statOrNull(folders, path);
         if (stat == null || isAgentFolder(stat)) {
             return stat == null;
+        }
+        if (PartialFileCleanup.isTemporaryName(at.name())) {
+            return PartialFileCleanup.isStale(stat); // it goes with its folder
         }
         boolean isFolder = stat.type() == ManifestEntry.Type.DIRECTORY;
         if (isFolder && at.depth() > MAX_DEPTH) {

@@ -76,6 +76,11 @@ public final class VolumeMethod implements Method {
         return delegate.version();
     }
 
+    @Override
+    public boolean savesFirst() {
+        return delegate.savesFirst();
+    }
+
     private boolean isSnapshotMethod() {
         return name().equals(Source.SNAP);
     }

@@ -14,8 +14,10 @@ import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Json;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -119,7 +121,7 @@ class TargetSyncTest {
                 .contains("4 would be removed");
         assertThat(log).contains("two.locked: would be removed");
         assertThat(TreeDigest.of(target)).isEqualTo(before);
-        assertThat(assertExact(EXACT).getMessage()).contains("does not have them: 4");
+        assertThat(assertExact(EXACT).getMessage()).isEqualTo("Replaced 0 files and removed 4");
         assertThat(source.resolve("two")).exists();
     }
 
@@ -141,7 +143,7 @@ class TargetSyncTest {
         target = source;
         Files.move(source.resolve("a"), source.resolve("a.locked"));
         Files.move(source.resolve("two"), source.resolve("two.locked"));
-        assertThat(restore(EXACT).getMessage()).contains("does not have them: 3");
+        assertThat(restore(EXACT).getMessage()).contains("removed 3");
     }
 
     @Test
@@ -349,6 +351,49 @@ class TargetSyncTest {
     }
 
     @Test
+    void anOldFileOfOthersIsNoticedAfterAnInterruptedUpdate() throws Exception {
+        backUp();
+        assertExact(WARM);
+        write(source, "three");
+        backUp();
+        jobs.storage.beforeRead =
+                () -> {
+                    if (monitor.progress().getPhase().equals("restore") && isUpdating()) {
+                        monitor.cancel();
+                    }
+                };
+        assertThatThrownBy(() -> restore(WARM)).isInstanceOf(CancellationException.class);
+        jobs.storage.beforeRead = () -> {};
+
+        Files.setLastModifiedTime(write(target, "copied-by-rsync"), THEN);
+        assertFollowingStops("copied-by-rsync");
+        Files.delete(target.resolve("copied-by-rsync"));
+        Files.setLastModifiedTime(Files.writeString(target.resolve("two"), "theirs"), THEN);
+        assertFollowingStops("two");
+    }
+
+    private boolean isUpdating() {
+        try (Stream<Path> files = Files.walk(home.resolve("warm"))) {
+            return files.filter(file -> file.endsWith("state.json"))
+                    .anyMatch(file ->
+                            Json.parse(uncheckedRead(file))
+                                    .view()
+                                    .string("complete")
+                                    .equals("false"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static String uncheckedRead(Path file) {
+        try {
+            return Files.readString(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
     void aWarmCopyFollowsRandomChangesAcrossInterruptions() throws Exception {
         Random random = new Random(74);
         int interruptions = 0;
@@ -357,7 +402,7 @@ class TargetSyncTest {
                 change(random);
             }
             backUp();
-            Thread.sleep(10); // so that no file of the backup is as new as the update
+
             AtomicInteger reads =
                     new AtomicInteger(random.nextBoolean() ? -1 : 3 + random.nextInt(12));
             jobs.storage.beforeRead =
