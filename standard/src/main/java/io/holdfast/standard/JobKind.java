@@ -10,7 +10,11 @@ public enum JobKind {
     LOG,
     /** Imports another program's backup, which says nothing about the client's present data. */
     IMPORT,
+    /** Saves what a restore is about to replace; see {@link UndoCopy}. */
+    UNDO_COPY,
+
     RESTORE,
+
     /** A kind that this release does not know. */
     UNKNOWN;
 
@@ -23,7 +27,9 @@ public enum JobKind {
             case "backup" ->
                     WalSource.LEVEL.equals(level)
                             ? LOG
-                            : IMPORT_LEVEL.equals(level) ? IMPORT : BACKUP;
+                            : IMPORT_LEVEL.equals(level)
+                                    ? IMPORT
+                                    : UndoCopy.LEVEL.equals(level) ? UNDO_COPY : BACKUP;
             case "restore" -> RESTORE;
             default -> UNKNOWN;
         };
@@ -31,7 +37,7 @@ public enum JobKind {
 
     /** Whether the job adds a backup to a store. */
     public boolean writesBackup() {
-        return this == BACKUP || this == LOG || this == IMPORT;
+        return this == BACKUP || this == LOG || this == IMPORT || this == UNDO_COPY;
     }
 
     /** Whether the client's programs run before and after the job. */
@@ -46,6 +52,6 @@ public enum JobKind {
 
     /** Whether the job counts towards its client's limit of concurrent jobs. */
     public boolean takesClientSlot() {
-        return this != LOG;
+        return this != LOG && this != UNDO_COPY;
     }
 }

@@ -9,7 +9,6 @@ import io.holdfast.node.api.WarmCopyView;
 import io.holdfast.node.api.WarmCopyView.State;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,19 +55,7 @@ class PlansIT {
     }
 
     private void startAgent(String site) throws Exception {
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                "unshare",
-                                "--mount",
-                                "sh",
-                                "-c",
-                                "mount --bind \"$0\" \"$1\" && shift && exec \"$@\"",
-                                cluster.folder.resolve(site).toString(),
-                                cluster.source.toString()));
-        command.addAll(cluster.launch.programs().agent("crit-" + site));
-        cluster.processes.start("agent-crit-" + site, command, cluster.folder);
-        cluster.launch.awaitListening("agent-crit-" + site);
+        cluster.startAgentOnOwnDisk(site);
     }
 
     private WarmCopyView backUpAndAwait(State state) throws Exception {

@@ -24,6 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -167,6 +168,23 @@ final class SmallCluster implements AutoCloseable {
             sh("tar -xpf template.tar");
         }
         Files.delete(archive);
+    }
+
+    /** Starts the client's agent of a site as a real process, which sees the folder named after that site at {@link #source}. */
+    void startAgentOnOwnDisk(String site) throws Exception {
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                "unshare",
+                                "--mount",
+                                "sh",
+                                "-c",
+                                "mount --bind \"$0\" \"$1\" && shift && exec \"$@\"",
+                                folder.resolve(site).toString(),
+                                source.toString()));
+        command.addAll(launch.programs().agent("crit-" + site));
+        processes.start("agent-crit-" + site, command, folder);
+        launch.awaitListening("agent-crit-" + site);
     }
 
     StatusView awaitStatus(Predicate<StatusView> wish) throws Exception {

@@ -11,7 +11,7 @@ final class HelpCommandListRenderer {
     private static final String COMMAND_GROUPS =
             """
             Common commands: init status client backup backups jobs find ls restore failover
-            Backups: versions diff cat extract mount downloads import history report verify \
+            Backups: undo versions diff cat extract mount downloads import history report verify \
             job group schedule method
             Retention: policy retention expire hold mark undelete gc
             Disaster recovery: drill rehearse plan rescue switchover auto-failover ack-policy replication link \

@@ -49,6 +49,7 @@ import io.holdfast.node.cli.jobs.JobCommand;
 import io.holdfast.node.cli.jobs.JobIdentifierCommand;
 import io.holdfast.node.cli.jobs.JobsCommand;
 import io.holdfast.node.cli.jobs.RestoreCommand;
+import io.holdfast.node.cli.jobs.UndoCommand;
 import io.holdfast.node.cli.keys.KeyCommand;
 import io.holdfast.node.cli.methods.MethodCommand;
 import io.holdfast.node.cli.monitoring.AlertCommand;
@@ -152,6 +153,7 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
                     LsCommand.class,
                     VersionsCommand.class,
                     RestoreCommand.class,
+                    UndoCommand.class,
                     RescueCommand.class,
                     ExtractCommand.class,
                     ImportCommand.class,

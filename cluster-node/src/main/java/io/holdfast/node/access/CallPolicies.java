@@ -95,6 +95,9 @@ public final class CallPolicies {
                 // Jobs. An import is audited at its start.
                 audited("startBackup", LEADER, withHandler(BACK_UP, ScopedCalls::startBackup)),
                 audited("startRestore", LEADER, withHandler(RESTORE, ScopedCalls::startRestore)),
+                audited("startUndo", LEADER, withHandler(RESTORE, UndoAccess::startUndo))
+                        .as("undo restore"),
+                unaudited("undoables", PREFER_LEADER, withHandler(VIEW, UndoAccess::undoables)),
                 audited("cancelJob", LEADER, withHandler(VIEW, ScopedCalls::cancelJob)),
                 unaudited("jobs", PREFER_LEADER, withHandler(VIEW, ScopedViews::jobs)),
                 unaudited("job", BY_SERVICE, withHandler(VIEW, ScopedCalls::job)),

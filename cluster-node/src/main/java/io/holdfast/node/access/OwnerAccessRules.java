@@ -16,6 +16,7 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.UndoApi;
 import io.holdfast.node.jobs.OwnerRestoreParams;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.replication.state.ClusterState;
@@ -118,6 +119,8 @@ final class OwnerAccessRules {
             case "cancelJob" -> cancel(argument(call, UUID.class));
             case "startBackup" -> backUp(argument(call, Requests.Backup.class));
             case "startRestore" -> restore(argument(call, Requests.Restore.class));
+            case "undoables" -> undoables(Objects.toString(call.argument(), ""));
+            case "startUndo" -> undo(argument(call, UndoApi.UndoStart.class));
             default -> throw refusal("ask for " + call.route().replaceAll("\\?.*", ""));
         };
     }
@@ -299,6 +302,31 @@ final class OwnerAccessRules {
                         null);
         RecordGrowthLimit.check(state, restore);
         return node.startRestore(restore);
+    }
+
+    /** An owner sees only the undo copies of restores that owners have started. */
+    private List<UndoApi.Undoable> undoables(String id) {
+        return node.undoables(id).stream()
+                .filter(copy ->
+                        owns(copy.client()) && ClientOwnership.isOwnerJob(copy.id(), copy.client()))
+                .toList();
+    }
+
+    private UndoApi.UndoJobs undo(UndoApi.UndoStart request) {
+        List<UndoApi.Undoable> copies = undoables(request.id());
+        require(
+                !copies.isEmpty() && !request.noUndo(),
+                "undo anything but an owner's restore that has replaced files");
+        Resource client = ownedClient(copies.getFirst().client().toString());
+        var undo =
+                new UndoApi.UndoStart(
+                        request.id(),
+                        request.dryRun(),
+                        false,
+                        admitJob(client, "restore", request.operation()),
+                        request.reason());
+        RecordGrowthLimit.check(state, undo);
+        return node.startUndo(undo);
     }
 
     /** Checks the client's job limits and returns the id for a new job. */

@@ -3,6 +3,7 @@ package io.holdfast.node.access;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.UndoApi;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Resource;
@@ -79,6 +80,10 @@ final class RecordGrowthLimit {
                 Stream.<@Nullable String>concat(
                         restore.include().stream(),
                         Stream.of(restore.targetPath(), restore.from(), restore.grant())));
+    }
+
+    static void check(ClusterState state, UndoApi.UndoStart undo) {
+        checkJob(state, undo.operation(), ClusterState.MAX_JOBS, Stream.empty());
     }
 
     private static void checkJob(

@@ -28,6 +28,7 @@ import io.holdfast.node.service.backups.PieceService;
 import io.holdfast.node.service.backups.RestorePointService;
 import io.holdfast.node.service.backups.StorageAdminService;
 import io.holdfast.node.service.backups.StoreVerifyService;
+import io.holdfast.node.service.backups.UndoService;
 import io.holdfast.node.service.enrolment.CertificateManager;
 import io.holdfast.node.service.enrolment.CertificateService;
 import io.holdfast.node.service.enrolment.JoinAdmissionService;
@@ -127,6 +128,7 @@ final class ApiWiring {
         apis.add(services.fileSearch);
         apis.add(services.plans);
         apis.add(new RestorePointService(router::queries, pieces, jobs.wal::status, clock));
+        apis.add(new UndoService(jobService, pieces));
         apis.add(new BrowseService(router::queries, router, core.rpcClients, pieces));
         apis.add(new ImportService(router::queries, jobService, jobs.runner, certificates, clock));
         apis.add(new GroupRestoreService(router, stateStore, pieces, clock));

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.UndoApi;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
@@ -167,6 +169,19 @@ class RightsTableTest {
                     if (inner.name().equals("jobCourse")) {
                         return AccessFixture.RESTORE;
                     }
+                    if (inner.name().equals("undoables") && !call.name().equals("undoables")) {
+                        return List.of(
+                                new UndoApi.Undoable(
+                                        asked,
+                                        asked,
+                                        AccessFixture.WWW,
+                                        "www",
+                                        "local",
+                                        "/srv",
+                                        asked,
+                                        Moment.of(0),
+                                        Moment.of(0)));
+                    }
                     if (inner.name().equals(call.name()) && !inner.name().matches("piece|job")) {
                         throw new Passed();
                     }
@@ -216,6 +231,7 @@ class RightsTableTest {
                                             ? AccessFixture.HOLD
                                             : AccessFixture.WWW;
             case "PlanStart" -> AccessFixture.planStart("www", null);
+            case "UndoStart" -> new UndoApi.UndoStart("01a2e7", false, false, null, null);
             case "String" -> "www";
             case "int" -> 1;
             case "long" -> 1L;

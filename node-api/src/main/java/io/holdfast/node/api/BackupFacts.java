@@ -4,6 +4,7 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.UndoCopy;
 import io.holdfast.standard.WalSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -65,6 +66,11 @@ public record BackupFacts(
     /** Whether the backup is shipped WAL. */
     public boolean isLog() {
         return WalSource.isType(type);
+    }
+
+    /** Whether the backup is an {@link UndoCopy}. */
+    public boolean isUndoCopy() {
+        return UndoCopy.isType(type);
     }
 
     /** Whether the backup was ordered for only some of its client's sources. */
@@ -174,6 +180,10 @@ public record BackupFacts(
 
     /** Returns the labels that apply, worst first. Never empty. */
     public List<BackupLabel> labels() {
+        if (isUndoCopy()) {
+            return List.of(BackupLabel.UNDO_COPY);
+        }
+
         List<BackupLabel> labels = new ArrayList<>();
         if (!isClean()) {
             labels.add(isMarked(BackupMark.BAD) ? BackupLabel.BAD : BackupLabel.SUSPECT);

@@ -10,6 +10,8 @@ public enum BackupLabel {
     UNCONFIRMED(
             "unconfirmed",
             "the machine that made it was not in service, and may have had outdated data"),
+    /** It has only what a restore has replaced or removed. */
+    UNDO_COPY("undo copy", "it has only what a restore has replaced or removed"),
     /** The backup is missing sources or files. */
     INCOMPLETE("incomplete", "it does not have all of its client's data"),
     /** The backup is not known to have been compared with an earlier one for signs of ransomware. */

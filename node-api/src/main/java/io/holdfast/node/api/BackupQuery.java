@@ -113,6 +113,7 @@ public final class BackupQuery {
     /** Whether the backup covers the requested path and time, regardless of its label. */
     public boolean matches(BackupFacts backup) {
         return !backup.isGone()
+                && !backup.isUndoCopy()
                 && backup.timeMicros() <= untilMicros
                 && (!backup.isLog() || WalSource.isWal(requestedPath))
                 && (requestedPath.isEmpty()
@@ -130,6 +131,7 @@ public final class BackupQuery {
     /** Whether the backup covers only a subfolder of the requested path, and may be chosen for that subfolder. */
     public boolean allowsForPart(BackupFacts backup) {
         return !matches(backup)
+                && !backup.isUndoCopy()
                 && !backup.isLog()
                 && !requestedPath.isEmpty()
                 && backup.sources().stream().anyMatch(this::overlaps)

@@ -31,4 +31,5 @@ public interface NodeApi
                 OwnerApi,
                 PeopleApi,
                 PlanApi,
-                RestorePointApi {}
+                RestorePointApi,
+                UndoApi {}

@@ -90,6 +90,11 @@ public record JobRecord(
         return jobKind() == JobKind.LOG;
     }
 
+    /** Whether the job saves what a restore is about to replace, which does not count as a backup of its client. */
+    public boolean isUndoCopy() {
+        return jobKind() == JobKind.UNDO_COPY;
+    }
+
     /** Whether the job writes to a store; also true for imports. */
     public boolean isBackup() {
         return jobKind().writesBackup();

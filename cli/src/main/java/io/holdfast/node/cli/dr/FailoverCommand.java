@@ -194,7 +194,7 @@ public final class FailoverCommand extends ApiCommand {
             PlanRun run =
                     PlanRunPrinter.follow(
                             cluster, PlanCommand.start(cluster, start, output), output);
-            output.result(new FailoverAndRun(view, run), PlanRunPrinter.format(run));
+            output.result(new FailoverAndRun(view, run), PlanRunPrinter.report(cluster, run));
             return PlanRunPrinter.exitCode(run);
         }
         output.result(view, FailoverPrinter.format(view));

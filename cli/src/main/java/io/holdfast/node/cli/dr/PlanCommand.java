@@ -68,7 +68,7 @@ public final class PlanCommand {
             CommandOutput output)
             throws InterruptedException, IOException {
         PlanRun last = wait ? PlanRunPrinter.follow(cluster, run, output) : run;
-        output.result(last, PlanRunPrinter.format(last));
+        output.result(last, PlanRunPrinter.report(cluster, last));
         if (screens != null) {
             saveScreens(cluster.read(api -> api.planScreens(last.id())), screens, output);
         }
@@ -308,7 +308,7 @@ public final class PlanCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             PlanRun cancelled = send(cluster, PlanApi.PlanAction.CANCEL);
-            output.result(cancelled, PlanRunPrinter.format(cancelled));
+            output.result(cancelled, PlanRunPrinter.report(cluster, cancelled));
             return ExitCode.DONE;
         }
     }

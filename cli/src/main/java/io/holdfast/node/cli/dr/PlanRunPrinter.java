@@ -10,6 +10,7 @@ import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.standard.TimeSpan;
+import io.holdfast.standard.UndoCopy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -129,5 +130,19 @@ final class PlanRunPrinter {
                         task.title(),
                         progress.message().isEmpty() ? "" : ": " + progress.message(),
                         needsLog ? " (job " + progress.job() + ")" : "");
+    }
+
+    /** Like {@link #format}, and says how to take back a run that has ended and has replaced something. */
+    static String report(ClusterClient cluster, PlanRun run) {
+        boolean isUndoable;
+        try {
+            isUndoable =
+                    run.changesClients()
+                            && run.state().hasEnded()
+                            && !cluster.read(api -> api.undoables(run.id().toString())).isEmpty();
+        } catch (ApiException e) {
+            isUndoable = false; // the report matters more, and 'holdfast undo' lists the run
+        }
+        return format(run) + (isUndoable ? "\n" + UndoCopy.hint(run.id()) : "");
     }
 }

@@ -170,7 +170,7 @@ public final class OwnerService implements OwnerApi {
                         .filter(job -> job.state() == JobState.OPEN)
                         .map(JobRecord::id)
                         .toList(),
-                newest(jobs, job -> job.isBackup())
+                newest(jobs, job -> job.isBackup() && !job.isUndoCopy())
                         .filter(job -> job.state() != JobState.COMPLETE)
                         .map(JobRecord::id)
                         .orElse(null),

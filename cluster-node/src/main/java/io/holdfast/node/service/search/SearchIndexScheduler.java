@@ -81,6 +81,7 @@ public final class SearchIndexScheduler implements Runnable {
         for (JobRecord job : now.jobs()) {
             if (job.row().isPresent()
                     && !job.isLogShipping()
+                    && !job.isUndoCopy()
                     && job.epoch().equals(now.epoch())
                     && job.endedMicros() <= quietSince
                     && job.endedMicros()

@@ -44,6 +44,7 @@ public final class JobLabels {
         return switch (job.jobKind()) {
                     case LOG -> "WAL of ";
                     case BACKUP, IMPORT -> "Backup of ";
+                    case UNDO_COPY -> "Undo copy of ";
                     case RESTORE -> "Restore to ";
                     case UNKNOWN -> "Dry run of a restore to ";
                 }

@@ -28,7 +28,9 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.UndoCopy;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -62,6 +64,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class RetentionService {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionService.class);
+    private static final StateQueries.SiteRetention UNDO_RETENTION =
+            new StateQueries.SiteRetention(
+                    Retention.of(UndoCopy.KEEP), Retention.of(UndoCopy.KEEP), false);
 
     private final RaftClusterStateStore stateStore;
     private final NodeRpcClients rpcClients;
@@ -129,6 +134,7 @@ public final class RetentionService {
         boolean imported = record.optional().containsKey(CatalogRecord.IMPORTED);
         return record.client()
                 + (imported ? " imported" : "")
+                + (UndoCopy.is(record) ? " undo" : "")
                 + (whole ? " " : " in part ")
                 + (imported
                         ? CatalogRecord.importSeries(
@@ -172,8 +178,11 @@ public final class RetentionService {
         for (CatalogPiece piece : catalogued) {
             CatalogRecord record = piece.row().record();
             rows.put(piece.row().piece(), piece.row());
+            boolean isUndoCopy = UndoCopy.is(record);
             StateQueries.SiteRetention keeping =
-                    policies.computeIfAbsent(record.client(), queries::retentionOf);
+                    isUndoCopy
+                            ? UNDO_RETENTION
+                            : policies.computeIfAbsent(record.client(), queries::retentionOf);
             pieces.add(
                     new SiteRetentionPlan.Piece(
                             record.piece(),
@@ -186,7 +195,11 @@ public final class RetentionService {
                                     || queries.state()
                                             .holdOn(record.piece(), record.client())
                                             .isPresent(),
-                            StateQueries.jobIdOf(record).filter(lost::contains).isEmpty(),
+                            // An undo copy is not kept as the newest of its source.
+                            !isUndoCopy
+                                    && StateQueries.jobIdOf(record)
+                                            .filter(lost::contains)
+                                            .isEmpty(),
                             StateQueries.jobIdOf(record)
                                     .filter(id -> isProtected(queries, id))
                                     .isPresent(),

@@ -39,6 +39,7 @@ import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.UndoCopy;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -236,6 +237,7 @@ public final class ApiViewFactory {
         boolean isOpen =
                 expires == Long.MAX_VALUE
                         || ending.isEmpty()
+                                && !UndoCopy.is(record)
                                 && queries.retentionChangedMicros(record.client())
                                         > record.backupTimeMicros();
         boolean atDr = shownProtected && !isExpiredAtDrOnly(queries.state(), record.piece());

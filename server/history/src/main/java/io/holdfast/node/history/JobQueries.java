@@ -216,7 +216,10 @@ public final class JobQueries {
     private Optional<JobRecord> referenceJob(JobRecord job) {
         if (job.isBackup()) {
             return state.jobsOf(job.client()).stream()
-                    .filter(other -> other.row().isPresent() && source(other).equals(source(job)))
+                    .filter(other ->
+                            other.row().isPresent()
+                                    && !other.isUndoCopy()
+                                    && source(other).equals(source(job)))
                     .findFirst();
         }
         return JobPlanner.pieceOf(job.job())

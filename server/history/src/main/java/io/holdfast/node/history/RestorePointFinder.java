@@ -83,7 +83,8 @@ final class RestorePointFinder {
         lostCounts =
                 lostJobs.stream()
                         .flatMap(id -> state.job(id).stream())
-                        .filter(job -> job.row().isPresent() && !job.isExpired())
+                        .filter(job ->
+                                job.row().isPresent() && !job.isExpired() && !job.isUndoCopy())
                         .collect(Collectors.groupingBy(JobRecord::client, Collectors.counting()));
         lastGoodBackupMicros = BackupFreshness.newestRestorableMicros(state, now);
         measuredRestores = RtoCompliance.measurements(queries);
@@ -175,7 +176,7 @@ final class RestorePointFinder {
     /** Returns the client's jobs that produced a backup, newest first, excluding imports. */
     private Stream<JobRecord> backupJobs(UUID client) {
         return queries.state().jobsOf(client).stream()
-                .filter(job -> job.row().isPresent() && !job.isImport());
+                .filter(job -> job.row().isPresent() && !job.isImport() && !job.isUndoCopy());
     }
 
     /** @param began the start of the newest good backup, which may since have been evicted, expired or lost */

@@ -9,6 +9,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.agent.proto.v1.ReadSettingsReply;
 import io.holdfast.agent.proto.v1.ReadSettingsRequest;
+import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.proto.v1.SettingsPiece;
 import io.holdfast.agent.proto.v1.WriteSettingsReply;
 import io.holdfast.agent.proto.v1.WriteSettingsRequest;
@@ -25,6 +26,7 @@ import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
@@ -226,6 +228,14 @@ public final class DeviceSettingsJobRunner {
                         .setDryRun(dryRun);
         if (order.getRestore().hasGrant()) {
             request.setGrant(order.getRestore().getGrant());
+        }
+        if (order.getRestore().getUndo() == RestoreOrder.Undo.REQUIRED
+                && !dryRun
+                && connection.write(request.clone().setDryRun(true)).getChanged()) {
+            return Outcome.newBuilder()
+                    .setState(Outcome.State.FAILED)
+                    .setReason(EndReason.UNSAVED.word())
+                    .build();
         }
         WriteSettingsReply reply = connection.write(request);
         long settings = AgentReportTruncator.clampCount(reply.getSettings());

@@ -18,6 +18,7 @@ import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.UndoCopy;
 import io.holdfast.standard.WalSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,7 +62,7 @@ public final class InPlaceRestores {
                                 MachinesInService.addressedMachine(
                                         target.view(), state.epoch().site()),
                                 Long.MAX_VALUE);
-        if (sources.isEmpty() || !backup.client().equals(target.id())) {
+        if (sources.isEmpty() || !backup.client().equals(target.id()) || UndoCopy.is(backup)) {
             return restore;
         }
         List<BackupFacts> recent;
@@ -149,6 +150,15 @@ public final class InPlaceRestores {
                 .mapToLong(row -> endMicros(BackupFacts.of(row)))
                 .findFirst()
                 .orElse(0);
+    }
+
+    /** Adds to a restore the sources for which it takes its machine out of service. */
+    static Job withOutdatedSources(Job restore, List<String> sources) {
+        Job next = restore;
+        for (String source : sources) {
+            next = JobPlanner.withInputParam(next, Identifier.keyValue(OUTDATED_PARAM, source));
+        }
+        return next;
     }
 
     /** The folders that are excepted from {@link #sourcesConfirmedBy}. */

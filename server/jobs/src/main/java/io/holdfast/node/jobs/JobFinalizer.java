@@ -92,7 +92,10 @@ final class JobFinalizer {
         Outcome noted = withVanishedGuests(job, reported);
         Outcome outcome =
                 shrunk.isEmpty()
-                        ? new RestoreWarnings(stateStore, rpcClients).addTo(job, noted)
+                        ? UndoPlanner.withHint(
+                                stateStore.state(),
+                                job,
+                                new RestoreWarnings(stateStore, rpcClients).addTo(job, noted))
                         : withSourceWarnings(job, noted, shrunk);
         progressTracker.recordOutcome(
                 job.id(),
@@ -485,12 +488,12 @@ final class JobFinalizer {
 
     /**
      * Encodes the reason in the message. A roaming client's disconnect becomes CANCELLED rather than FAILED. So does a
-     * checkpointed log backup, which needs no successor because the next one starts by itself.
+     * checkpointed log backup, which needs no successor because the next one starts by itself, and an undo copy, whose restore has ended.
      */
     private StateCommand.JobEnded withReason(StateCommand.JobEnded ended, EndReason reason) {
         Optional<JobRecord> job = stateStore.state().job(ended.job());
         if (ended.state() == JobState.CHECKPOINTED
-                && job.filter(JobRecord::isLogShipping).isPresent()) {
+                && job.filter(j -> j.isLogShipping() || j.isUndoCopy()).isPresent()) {
             return ended.withOutcome(
                     JobState.CANCELLED, EndMessage.encode("Stopped for a switchover", reason));
         }

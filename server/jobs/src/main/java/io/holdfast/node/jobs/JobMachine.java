@@ -102,7 +102,7 @@ public final class JobMachine {
             fields.put(BackupFacts.STAND_IN, "true");
         }
         List<String> unconfirmed = unconfirmedSources(queries, backup);
-        if (!unconfirmed.isEmpty()) {
+        if (!unconfirmed.isEmpty() && !backup.isUndoCopy()) {
             fields.put(BackupFacts.UNCONFIRMED, String.join("\n", unconfirmed));
         }
         return fields;

@@ -122,6 +122,9 @@ public final class JobOrderFactory {
         if (pair.input().has(Source.LOCAL_FILE_SYSTEMS)) {
             backup.addAllExclude(OwnerRestoreParams.copyPatterns(queries.state(), job.client()));
         }
+        if (job.isUndoCopy()) {
+            UndoPlanner.addTo(backup, job);
+        }
         return JobOrder.newBuilder()
                 .setContext(context)
                 .setJob(WireCodec.bytes(job.id()))
@@ -193,6 +196,7 @@ public final class JobOrderFactory {
         if (!spec.from().isEmpty()) {
             restore.setFrom(spec.from());
         }
+        UndoPlanner.addTo(restore, queries.state(), job);
         spec.grant().ifPresent(grant -> restore.setGrant(JobPlanner.parseGrant(grant)));
         StateQueries machine = JobMachine.addressResolver(queries, job);
         return JobOrder.newBuilder()
@@ -247,6 +251,7 @@ public final class JobOrderFactory {
         return state.jobsOf(backup.client()).stream()
                 .filter(j -> j.pieceHeader().isPresent() && j.expiredMicros() == 0)
                 .filter(j -> backup.isLogShipping() || !j.isLogShipping())
+                .filter(j -> backup.isUndoCopy() || !j.isUndoCopy())
                 .limit(backup.isLogShipping() ? Long.MAX_VALUE : MAX_BASE_PIECES);
     }
 

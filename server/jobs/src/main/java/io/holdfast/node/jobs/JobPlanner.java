@@ -18,6 +18,7 @@ import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Identifier.Param.KeyValue;
 import io.holdfast.standard.Identifier.Param.Positional;
 import io.holdfast.standard.Job;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
@@ -25,6 +26,7 @@ import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourcePattern;
+import io.holdfast.standard.UndoCopy;
 import io.holdfast.standard.Uuid7;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -362,7 +364,11 @@ public final class JobPlanner {
         if (!parts.isEmpty()) {
             optional.put(CatalogRecord.SOURCES, String.join("\n", parts));
         }
-        if (!coversAllSources(pair.input(), client.view())) {
+        if (job.isUndoCopy()) {
+            optional.putAll(UndoPlanner.linkOf(job).fields());
+            expiry = time + Micros.of(UndoCopy.KEEP);
+        }
+        if (job.isUndoCopy() || !coversAllSources(pair.input(), client.view())) {
             optional.put(JobRecord.PARTIAL_KEY, "true");
         }
         optional.put("job", job.id().toString());

@@ -3,6 +3,7 @@ package io.holdfast.node.jobs;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.CancelRequest;
+import io.holdfast.agent.proto.v1.DescribeReply;
 import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.agent.proto.v1.JobEvent;
 import io.holdfast.agent.proto.v1.JobOrder;
@@ -66,6 +67,7 @@ public final class JobRunner implements AutoCloseable {
     private final JobFinalizer finalizer;
     private final DeviceSettingsJobRunner settingsRunner;
     private final ImportTracker importTracker;
+    private final UndoCopier undoCopier;
     private final Map<UUID, Follower> followersByJob = new ConcurrentHashMap<>();
 
     /** Jobs that this node failed to end. They are left to the next leader. */
@@ -189,6 +191,7 @@ public final class JobRunner implements AutoCloseable {
                 new JobFinalizer(stateStore, rpcClients, progressTracker, alarms, finalizerTimeout);
         this.settingsRunner = new DeviceSettingsJobRunner(rpcClients, progressTracker, alarms);
         this.importTracker = new ImportTracker(progressTracker);
+        this.undoCopier = new UndoCopier(stateStore, progressTracker, this);
     }
 
     /** Returns the receiver of import reports. Imports do not run on an agent. */
@@ -362,6 +365,13 @@ public final class JobRunner implements AutoCloseable {
             if (job.isPresent()) {
                 new OtherMachineBackups(stateStore, rpcClients, this::follow)
                         .runBefore(job.get(), follower.timeouts::isStopRequested);
+                if (!undoCopier.awaitPredecessor(job.get(), follower.timeouts::isStopRequested)) {
+                    finalizer.fail(
+                            job.get(),
+                            EndReason.REFUSED,
+                            "Not begun, because the step of the undo before it is not complete");
+                    return;
+                }
                 if (JobMachine.takesClientSlot(job.get())) {
                     clientSlot.acquireClientSlot(job.get().client());
                 }
@@ -440,7 +450,11 @@ public final class JobRunner implements AutoCloseable {
                     follower.isPrepared = true;
                     continue; // the job may have ended meanwhile
                 }
-                Outcome outcome = execute(job, follower);
+                Outcome outcome = executeSaved(job, follower).orElse(null);
+                if (outcome == null) {
+                    follower.silentSinceNanos = System.nanoTime();
+                    continue;
+                }
                 follower.releaseSlot(
                         slot); // so that an unreachable catalog delays only its own clients
                 if (follower.endClaimed.compareAndSet(false, true)) {
@@ -538,7 +552,7 @@ public final class JobRunner implements AutoCloseable {
         }
         follower.silentSinceNanos += System.nanoTime() - from;
         try {
-            probe(job);
+            var _ = describe(job);
         } finally {
             if (queues) {
                 probePermits.release();
@@ -555,21 +569,22 @@ public final class JobRunner implements AutoCloseable {
     }
 
     /** Throws if the agent is unreachable. A refusal is an answer, and is reported when the job order is sent. */
-    private void probe(JobRecord job) throws RemoteException {
+    private Optional<DescribeReply> describe(JobRecord job) throws RemoteException {
         Endpoint agent = JobPlanner.agentOf(stateStore.queries(), job);
         try {
-            var _ =
+            return Optional.of(
                     rpcClients
                             .agent(agent, job.client(), PROBE_TIMEOUT)
                             .describe(
                                     DescribeRequest.newBuilder()
                                             .setContext(rpcClients.context())
-                                            .build());
+                                            .build()));
         } catch (StatusRuntimeException e) {
             RemoteException remote = AgentReportTruncator.wrapError(e);
             if (!(remote instanceof RemoteException.Refused)) {
                 throw remote;
             }
+            return Optional.empty();
         }
     }
 
@@ -620,6 +635,24 @@ public final class JobRunner implements AutoCloseable {
                 "The agent keeps reporting that a switchover stopped its backup, but there is none";
         alarms.raise(finalizer.alarmSubject(job), SecurityAlarmSink.FALSE_REPORT, message);
         return reported.toBuilder().setState(Outcome.State.FAILED).setMessage(message).build();
+    }
+
+    /** Returns empty if the job is a restore that has stopped for its undo copy, and is to be ordered again. */
+    private Optional<Outcome> executeSaved(JobRecord job, Follower follower)
+            throws RemoteException, InterruptedException {
+        boolean wasSaved = UndoPlanner.isSaved(stateStore.state(), job);
+        if (!wasSaved
+                && UndoPlanner.mustSave(job)
+                && !DeviceSettingsJobRunner.isSettingsJob(job)
+                && describe(job).filter(agent -> !agent.getSavesFirst()).isPresent()) {
+            throw ApiException.usage(
+                    "The agent is older than release 0.5, and cannot save what it would replace; nothing was restored",
+                    "Upgrade it, or give that data up with --no-undo");
+        }
+        Outcome outcome = execute(job, follower);
+        return !wasSaved && UndoCopier.asksForCopy(job, outcome)
+                ? undoCopier.save(job, outcome, follower.timeouts::requestedStopReason)
+                : Optional.of(outcome);
     }
 
     private Outcome execute(JobRecord job, Follower follower)

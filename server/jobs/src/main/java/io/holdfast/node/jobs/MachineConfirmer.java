@@ -10,6 +10,7 @@ import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Site;
@@ -53,7 +54,24 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
                 backup.openedMicros(),
                 () ->
                         unconfirmedSources(backup)
-                                .filter(source -> contested.apply(source).isEmpty()));
+                                .filter(source ->
+                                        contested.apply(source).isEmpty()
+                                                && !hasLeftByUndo(backup, source)));
+    }
+
+    /** Whether an undo has taken the backup's machine out of service. Its data is then older than its own last backups. */
+    private boolean hasLeftByUndo(JobRecord backup, String source) {
+        ClusterState state = stateStore.state();
+        long left =
+                MachinesInService.of(state, backup.client())
+                        .lastChange(source, Long.MAX_VALUE)
+                        .map(MachinesInService.Change::fromMicros)
+                        .orElse(Long.MAX_VALUE);
+        return state.jobsOf(backup.client()).stream()
+                .anyMatch(job ->
+                        UndoPlanner.isUndo(job)
+                                && job.endedMicros() >= left
+                                && InPlaceRestores.foldersLeftOutdatedBy(job).contains(source));
     }
 
     /** Maps a source to its parts that were last confirmed on the other machine. Reads the catalogs on first use. */
@@ -93,6 +111,17 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
                             unconfirmedSources(job)
                                     .filter(source ->
                                             isUpToDate(contested.apply(source), outcome)));
+        } else if (UndoPlanner.isUndo(job)) {
+            // A backup that ran beside the undo may have read half of it.
+            long before =
+                    jobsOfEpoch(job)
+                            .filter(other ->
+                                    other.isLiveBackup()
+                                            && (other.state() == JobState.OPEN
+                                                    || other.endedMicros() >= job.openedMicros()))
+                            .mapToLong(JobRecord::openedMicros)
+                            .reduce(job.openedMicros(), Math::min);
+            confirm(job, before - 1, Stream::empty);
         } else if (job.isRestore()) {
             // A backup that began during the restore may have read half of it.
             long after =
@@ -113,7 +142,7 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
     /** The note for a backup that stays unconfirmed. */
     Optional<String> unconfirmedNote(JobRecord backup, CatalogRecord row) {
         String machine = BackupFacts.of(row).machineName();
-        if (JobMachine.isOnOtherMachine(backup)) {
+        if (JobMachine.isOnOtherMachine(backup) && !backup.isUndoCopy()) {
             return Optional.of(
                     "This is of the client's other machine (%s), which is still in service"
                             .formatted(machine));
@@ -153,7 +182,9 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
             throws InterruptedException {
         try {
             List<String> sources = provenSources.get().toList();
-            for (int i = 0; i < MAX_ATTEMPTS && !sources.isEmpty(); i++) {
+            boolean hasChanges =
+                    !sources.isEmpty() || !InPlaceRestores.foldersLeftOutdatedBy(job).isEmpty();
+            for (int i = 0; i < MAX_ATTEMPTS && hasChanges; i++) {
                 MachinesInService machines = MachinesInService.of(stateStore.state(), job.client());
                 MachinesInService next =
                         withJobMachineInService(

@@ -14,6 +14,7 @@ import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourceKind;
+import io.holdfast.standard.UndoCopy;
 import io.holdfast.standard.WalSource;
 import io.holdfast.transport.wire.WireCodec;
 import java.util.ArrayList;
@@ -224,7 +225,9 @@ public final class NamedSourcePlanner {
             return "mixed/" + level;
         }
         return (methods.size() == 1 ? methods.getFirst() : "mixed")
-                + (level.equals(WalSource.LEVEL) ? "/" + level : "/full");
+                + (level.equals(WalSource.LEVEL) || level.equals(UndoCopy.LEVEL)
+                        ? "/" + level
+                        : "/full");
     }
 
     /** Returns the file paths that a backup is limited to; empty if it reads its whole location. */
@@ -283,7 +286,8 @@ public final class NamedSourcePlanner {
     }
 
     public static boolean hasDump(CatalogRecord row, String source) {
-        return namedSources(row).anyMatch(source::equals)
+        return !UndoCopy.is(row)
+                && namedSources(row).anyMatch(source::equals)
                 && !MissingSourceDetector.hasFailed(row, source);
     }
 

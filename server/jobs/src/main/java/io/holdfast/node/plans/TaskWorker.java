@@ -18,6 +18,7 @@ import io.holdfast.node.jobs.InPlaceRestores;
 import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.LateBackup;
+import io.holdfast.node.jobs.UndoPlanner;
 import io.holdfast.node.plans.SourceRestores.Purpose;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
@@ -341,7 +342,10 @@ final class TaskWorker {
         if (run.request().to() == null && !needsNoRestore(client)) {
             spec = SourceRestores.guarded(spec);
         }
-        context.open(SourceRestores.open(queries(), client, machine, point, spec, id));
+        context.open(
+                UndoPlanner.undoneBy(
+                        run.id(),
+                        SourceRestores.open(queries(), client, machine, point, spec, id)));
         if (run.changesClients()) {
             context.audit()
                     .note(

@@ -6,6 +6,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.UndoCopy;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,6 +23,7 @@ public final class BackupFactsReader {
         fields.remove(BackupFacts.UNCONFIRMED);
         BackupMarks.of(state, row.client())
                 .markOf(row)
+                .filter(_ -> !UndoCopy.is(row))
                 .ifPresent(mark -> fields.put(BackupMark.FIELD, mark.word()));
         List<String> unconfirmed =
                 MachinesInService.of(state, row.client()).unconfirmedSources(row);

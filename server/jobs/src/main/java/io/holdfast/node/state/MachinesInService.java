@@ -128,7 +128,7 @@ public record MachinesInService(
     /** The unconfirmed sources of a backup; none if it names no machine. */
     public List<String> unconfirmedSources(CatalogRecord backup) {
         BackupFacts facts = BackupFacts.of(backup);
-        return backup.optional().containsKey(BackupFacts.MACHINE)
+        return backup.optional().containsKey(BackupFacts.MACHINE) && !facts.isUndoCopy()
                 ? unconfirmedSources(
                         facts.sources(), facts.machine().orElseThrow(), facts.timeMicros())
                 : List.of();

@@ -1,5 +1,6 @@
 package io.holdfast.node.state;
 
+import com.google.common.primitives.Ints;
 import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
@@ -11,6 +12,7 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.UndoCopy;
 import io.holdfast.transport.wire.RemoteException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 
 /**
@@ -42,7 +45,30 @@ public record MergedCatalogReader(NodeRpcClients rpcClients, StateQueries querie
      * @throws ApiException if any of them is unreachable
      */
     public List<CatalogRow> newestFromAll(CatalogFilter filter, int limit) {
-        return newest(rows(queryNewest(filter, limit).requireAll()), limit);
+        return withoutUndoCopies(
+                        filter,
+                        limit,
+                        rows ->
+                                new Rows(
+                                        newest(rows(queryNewest(filter, rows).requireAll()), rows),
+                                        List.of()))
+                .rows();
+    }
+
+    /** Undo copies are no backups of their client, so only a list of all backups has them. A full page stays full. */
+    private static Rows withoutUndoCopies(
+            CatalogFilter filter, int limit, IntFunction<Rows> newest) {
+        for (int asked = limit; ; asked = Ints.saturatedCast(2L * asked)) {
+            Rows all = newest.apply(asked);
+            List<CatalogRow> rows =
+                    all.rows().stream()
+                            .filter(row -> filter.client().isEmpty() || !UndoCopy.is(row.record()))
+                            .limit(limit)
+                            .toList();
+            if (rows.size() == limit || all.rows().size() < asked) {
+                return new Rows(rows, all.unreachable());
+            }
+        }
     }
 
     /**
@@ -51,6 +77,10 @@ public record MergedCatalogReader(NodeRpcClients rpcClients, StateQueries querie
      * @throws ApiException if no catalog of either site responds
      */
     public Rows newestAvailable(CatalogFilter filter, int limit) {
+        return withoutUndoCopies(filter, limit, rows -> newestOfAnySite(filter, rows));
+    }
+
+    private Rows newestOfAnySite(CatalogFilter filter, int limit) {
         CatalogResponses<CatalogPiece> responses = queryNewest(filter, limit);
         List<CatalogRow> rows = new ArrayList<>(rows(responses.found()));
         List<CatalogApi.Silent> silent = new ArrayList<>();
