@@ -23,5 +23,8 @@ public final class RestoreFlags {
     /** The phase of a restore with {@link #START} from the moment that its guest runs. */
     public static final String GUEST_RUNNING_PHASE = "guest runs";
 
+    /** The param of the input of a plan's or a warm copy's restore. It names the client's source, which is written to its own place. */
+    public static final String SOURCE_PARAM = "of";
+
     private RestoreFlags() {}
 }

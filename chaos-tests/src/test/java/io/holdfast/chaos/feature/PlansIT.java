@@ -3,10 +3,14 @@ package io.holdfast.chaos.feature;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.ObjectArrays;
+import io.holdfast.node.api.BackupLabel;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.WarmCopyView;
 import io.holdfast.node.api.WarmCopyView.State;
+import io.holdfast.standard.Endpoint;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -107,14 +111,17 @@ class PlansIT {
         cluster.awaitStatus(status -> status.replication().equals("SYNC"));
         cluster.says(0, "plan", "run", "shop", "--to", "local", "--dry-run");
         assertThat(cluster.folder.resolve("local/late")).exists();
-        String home = cluster.says(0, "plan", "run", "shop", "--to", "local", "--yes");
+        assertThat(cluster.says(0, "plan", "run", "shop", "--to", "local", "--yes"))
+                .contains("has written nothing since");
         cluster.sh("diff -r dr local");
         assertThat(cluster.folder.resolve("local/orders")).hasContent("1\n2\n3\n4");
         assertThat(cluster.holdfast.status().activeSite()).isEqualTo("local");
         assertThat(cluster.folder.resolve("hooks.log"))
                 .hasContent("start dr\ncheck dr\nstop local\nstop dr\nstart local\ncheck local");
-        String saved = home.replaceFirst("(?s).*kept as backup (\\S+).*", "$1");
-        assertThat(cluster.says(0, "ls", saved)).contains("late");
+        assertThat(cluster.holdfast.pieces())
+                .filteredOn(backup -> backup.facts().label() == BackupLabel.UNDO_COPY)
+                .anyMatch(
+                        saved -> cluster.says(0, "ls", saved.piece().toString()).contains("late"));
 
         awaitCopy(State.STOPPED);
         cluster.sh("echo after the move >dr/late");
@@ -215,6 +222,68 @@ class PlansIT {
 
         cluster.says(0, "switchover", "--to", "local", "--yes");
         assertThat(cluster.says(1, "plan", "test", "shop")).contains("Not tested");
+    }
+
+    @Test
+    void aRunTakesOnlySilenceForADeadMachine() throws Exception {
+        String address = cluster.holdfast.status().clients().getFirst().address();
+        cluster.says(0, "switchover", "--to", "dr", "--yes");
+        cluster.processes.kill(List.of("agent-crit-local"));
+        Endpoint agent = Endpoint.parse(address);
+        try (var _ =
+                new ServerSocket(agent.requirePort(), 50, InetAddress.getByName(agent.host()))) {
+            assertThat(cluster.says(1, "plan", "run", "shop", "--yes")).contains("still answers");
+        }
+        cluster.says(0, "plan", "retry", "shop");
+    }
+
+    @Test
+    void aMoveReportsWhatTheOldMachineWroteTooLate() throws Exception {
+        cluster.sh(
+                "sed -i '2i test $HOLDFAST_ACTION = start && echo 9 >'$PWD/local/too-late cluster/agents/crit-dr/data/hooks/app");
+
+        String said = cluster.says(6, "plan", "run", "shop", "--to", "dr", "--yes");
+
+        assertThat(said).contains("1 added", "/too-late");
+        String diff = said.replaceFirst("(?s).*See: holdfast (diff \\S+ --from [\\w-]+).*", "$1");
+        assertThat(cluster.says(0, (diff + " --passphrase-file " + cluster.passphrase).split(" ")))
+                .contains("too-late");
+    }
+
+    @Test
+    void aPlanRestoresNoBadBackupUnasked() throws Exception {
+        cluster.sh("cp -a local clean; echo damage >>local/orders");
+        backUpAndAwait(State.CURRENT);
+        cluster.says(0, "mark", cluster.holdfast.pieces().getFirst().piece().toString(), "bad");
+        cluster.says(3, "plan", "run", "shop", "--to", "dr", "--yes");
+        assertThat(cluster.folder.resolve("hooks.log")).doesNotExist();
+        cluster.awaitStatus(status -> status.replication().equals("SYNC"));
+        cluster.loseLocalSiteAndFailOver();
+
+        assertThat(cluster.says(1, "plan", "run", "shop", "--yes"))
+                .contains("is bad", "--last-clean");
+        assertThat(cluster.folder.resolve("hooks.log")).doesNotExist();
+
+        cluster.says(0, "plan", "run", "shop", "--last-clean", "--yes");
+        cluster.sh("diff -r clean dr");
+    }
+
+    @Test
+    void aWarmUpdateThatWouldLeaveOutASourceIsRefused() throws Exception {
+        String added = cluster.folder.resolve("added").toString();
+        cluster.says(
+                0,
+                "client",
+                "set",
+                "crit",
+                "--source",
+                cluster.source.toString(),
+                "--source",
+                added,
+                "--yes");
+
+        assertThat(cluster.holdfast.execute("client", "warm", "crit").err())
+                .contains("backup of " + added);
     }
 
     @Test

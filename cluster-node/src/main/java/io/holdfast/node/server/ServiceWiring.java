@@ -277,6 +277,7 @@ final class ServiceWiring {
                         jobService::openBackup,
                         jobs.wal::status,
                         pieces::ls,
+                        request -> wholeApi.get().changes(request),
                         request -> wholeApi.get().switchover(request),
                         audit,
                         clock);

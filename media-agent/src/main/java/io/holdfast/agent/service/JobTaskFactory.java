@@ -2,6 +2,8 @@ package io.holdfast.agent.service;
 
 import io.grpc.Channel;
 import io.holdfast.agent.child.ChildProcessJobRunner;
+import io.holdfast.agent.files.NetworkMounts;
+import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.MethodRegistry;
 import io.holdfast.agent.method.OmissionReportingRestore;
@@ -32,6 +34,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreFlags;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.UndoCopy;
@@ -45,6 +48,7 @@ import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
@@ -284,6 +288,12 @@ final class JobTaskFactory {
         long orderNanos = System.nanoTime();
         JobTask work =
                 monitor -> {
+                    if (input.param(RestoreFlags.SOURCE_PARAM).isPresent()
+                            && output.location().startsWith("/")) {
+                        NetworkMounts.requireConfirmed(
+                                options.dataDir(),
+                                PathBytes.path(output.location().getBytes(StandardCharsets.UTF_8)));
+                    }
                     try (RemoteStorage session =
                             RemoteStorage.open(
                                     storageTarget(storage, ticket, epoch),

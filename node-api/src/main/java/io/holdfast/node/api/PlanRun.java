@@ -58,7 +58,7 @@ public record PlanRun(
     public enum Kind {
         /** Runs a stop hook, or shuts a guest down. */
         STOP,
-        /** Backs up the outdated machine before it is overwritten. */
+        /** Only in runs that release 0.4 has planned. Each restore now saves what it replaces. */
         SAVE,
         LAST_BACKUP,
         /** Waits until the WAL is stored up to now. */
@@ -70,7 +70,7 @@ public record PlanRun(
         /** Runs a start hook, or starts a guest. */
         START,
         CHECK,
-        /** Starts the first backup of the recovered machine. */
+        /** Starts the first backup of the recovered machine; but see {@link Task#seeksLateWrites}. */
         BACKUP;
 
         public boolean stops() {
@@ -152,9 +152,19 @@ public record PlanRun(
             return progress.state();
         }
 
+        /** Whether it backs up a source on the machine that a move has left, and compares that with what was restored. */
+        public boolean seeksLateWrites() {
+            return kind == Kind.BACKUP && !subject.isEmpty();
+        }
+
         /** As in {@code restore db1 /srv}. */
         public String title() {
-            return (kind.words() + " " + clientName + " " + subject).strip();
+            return ((seeksLateWrites() ? "compare" : kind.words())
+                            + " "
+                            + clientName
+                            + " "
+                            + subject)
+                    .strip();
         }
     }
 

@@ -114,7 +114,7 @@ public final class MachineHealthChecks {
         }
         return command
                 + (WalSource.isBase(source)
-                        ? "'pgbase:///DATA_FOLDER?trusted', with --until latest if its WAL is shipped"
+                        ? "'pgbase:///DATA_FOLDER?trusted'"
                         : TerminalEscaper.shellQuote(
                                         source + (source.contains("?") ? "," : "?") + "trusted")
                                 + " --overwrite")

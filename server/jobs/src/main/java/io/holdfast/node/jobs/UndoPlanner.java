@@ -15,6 +15,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreFlags;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
@@ -50,9 +51,6 @@ public final class UndoPlanner {
 
     /** Of an undo's input: the job that must be complete first. */
     private static final String AFTER_PARAM = "after";
-
-    /** Of a restore's input: the source that a plan restores. */
-    public static final String SOURCE_PARAM = "of";
 
     /** Of a disk's target: which disk of the backup it gets. An undo copy has only one. */
     private static final String DISK_PARAM = "disk";
@@ -157,7 +155,7 @@ public final class UndoPlanner {
                                 Stream.concat(
                                                 InPlaceRestores.sourcesConfirmedBy(restore),
                                                 JobPlanner.input(restore)
-                                                        .param(SOURCE_PARAM)
+                                                        .param(RestoreFlags.SOURCE_PARAM)
                                                         .stream())
                                         .toList(),
                                 JobMachine.siteOf(restore, queries),

@@ -2,6 +2,7 @@ package io.holdfast.node.plans;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Audit;
+import io.holdfast.node.api.BrowseApi;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.Moment;
@@ -42,6 +43,7 @@ public record PlanContext(
         BiConsumer<Client, Job> openBackup,
         Function<Client, List<ClientView.Wal>> walStatus,
         Function<Requests.Listing, List<EntryView>> ls,
+        Function<BrowseApi.Comparison, BrowseApi.ChangeList> compare,
         Consumer<Requests.Switchover> switchover,
         Audit audit,
         InstantSource clock) {

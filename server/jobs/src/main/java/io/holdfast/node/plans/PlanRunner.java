@@ -276,7 +276,8 @@ public final class PlanRunner implements Runnable {
         }
         StateQueries queries = context.stateStore().queries();
         for (Task task : run.tasks()) {
-            if (task.kind() != PlanRun.Kind.RESTORE) {
+            if (task.kind() != PlanRun.Kind.RESTORE
+                    || (isMove && MachineFiles.areIn(task.subject()))) {
                 continue;
             }
             StateQueries.Client client = queries.client(String.valueOf(task.client()));

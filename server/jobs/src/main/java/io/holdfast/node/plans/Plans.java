@@ -6,6 +6,7 @@ import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.WarmCopyView;
 import io.holdfast.node.state.FoundGuests;
+import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.node.state.StateResources;
@@ -156,6 +157,12 @@ public final class Plans {
             String name = client.name() + ":" + source;
             if (copies.isInService(source)) {
                 continue;
+            }
+            if (MachineFiles.areIn(source)
+                    && !MachinesInService.of(queries.state(), client.id()).isReplicated(source)) {
+                problems.add(
+                        name
+                                + " is not restored onto its stand-in, which keeps its own accounts, keys, disks and addresses");
             }
             if (!plan.trusted() && SourceRestores.isTestable(source)) {
                 problems.add(

@@ -14,7 +14,6 @@ import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.PlanStep;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -98,6 +97,9 @@ public final class RunPlanner {
         }
         targets.forEach(this::addStep);
         if (!request.test() && !request.dryRun()) {
+            if (request.to() != null) {
+                addSearchForLateWrites();
+            }
             clients().stream()
                     .filter(client -> !leavesServerStopped(client))
                     .forEach(client ->
@@ -169,7 +171,10 @@ public final class RunPlanner {
     }
 
     private boolean isInService(Plans.Target target) {
+        // A machine keeps its own /etc, and so does not enter service for that.
         return target.sources().stream()
+                .filter(source ->
+                        !MachineFiles.areIn(source) || MachineFiles.isWholeMachine(source))
                 .allMatch(source ->
                         isInService(
                                 queries.state(),
@@ -189,16 +194,20 @@ public final class RunPlanner {
                     "A move needs both sites in SYNC; nothing was stopped",
                     "Wait for that: holdfast status");
         }
-        addHooksInReverse(Kind.STOP, _ -> site, this::moves);
-        addHooksInReverse(Kind.SHUTDOWN, _ -> site, this::moves);
         List<Plans.Target> moving = allTargets().filter(this::moves).toList();
         for (Plans.Target target : moving) {
+            if (target.sources().stream().anyMatch(MachineFiles::isWholeMachine)) {
+                throw ApiException.refused(
+                        "The source / of %s would replace its other machine's system; nothing was stopped"
+                                .formatted(target.client().name()),
+                        "Make the folders with data sources of their own: holdfast client set --help");
+            }
+        }
+        addHooksInReverse(Kind.STOP, _ -> site, this::moves);
+        addHooksInReverse(Kind.SHUTDOWN, _ -> site, this::moves);
+        for (Plans.Target target : moving) {
             for (String source : target.sources()) {
-                // Databases and guests need no backup: a restore keeps their former files.
-                if (site == Site.LOCAL
-                        && (!Source.isNamed(source) || SourceRestores.isDisk(source))) {
-                    add(Kind.SAVE, target.client(), site, source, Duration.ZERO);
-                }
+
                 if (SourceRestores.isWarmable(source)) {
                     add(Kind.WARM, target.client(), site, source, Duration.ZERO);
                 }
@@ -232,6 +241,18 @@ public final class RunPlanner {
                             PlanRun.Progress.NONE));
             endStage("switchover", null);
         }
+    }
+
+    private void addSearchForLateWrites() {
+        boolean hasStopHooks = plan.steps().stream().anyMatch(step -> step.stop().isPresent());
+        for (Plans.Target target : allTargets().filter(this::moves).toList()) {
+            target.sources().stream()
+                    .filter(source -> LateWrites.areSought(source, hasStopHooks))
+                    .filter(source -> !isInService(queries.state(), target.client(), source, site))
+                    .forEach(source ->
+                            add(Kind.BACKUP, target.client(), site.peer(), source, Duration.ZERO));
+        }
+        endStage("late writes at " + site.peer().word(), null);
     }
 
     private void addHooksInReverse(

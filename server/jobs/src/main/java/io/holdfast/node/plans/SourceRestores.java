@@ -27,8 +27,6 @@ import java.util.UUID;
 
 /** Builds the restores of a source to its own place, on either machine of its client. Pure. */
 final class SourceRestores {
-    /** The param of a restore's input that names the client's source. */
-    private static final String SOURCE_PARAM = "of";
 
     private SourceRestores() {}
 
@@ -76,7 +74,7 @@ final class SourceRestores {
     }
 
     static boolean isWarmable(String source) {
-        return !Source.isNamed(source)
+        return (!Source.isNamed(source) && !MachineFiles.areIn(source))
                 || WalSource.isBase(source)
                 || isGuest(source)
                 || isDisk(source);
@@ -139,7 +137,9 @@ final class SourceRestores {
                         client,
                         spec.withPaths(from, List.of()).withUntil(point.until()),
                         id);
-        job = JobPlanner.withInputParam(job, Identifier.keyValue(SOURCE_PARAM, source));
+        job =
+                JobPlanner.withInputParam(
+                        job, Identifier.keyValue(RestoreFlags.SOURCE_PARAM, source));
         if (machine != MachinesInService.addressedMachine(client.view(), queries.activeSite())) {
             job = JobMachine.restoreOnOtherMachine(job);
         }
@@ -155,6 +155,6 @@ final class SourceRestores {
         if (!job.isRestore() || !job.level().equals(RestoreFlags.WARM)) {
             return false;
         }
-        return JobPlanner.input(job).param(SOURCE_PARAM).equals(Optional.of(source));
+        return JobPlanner.input(job).param(RestoreFlags.SOURCE_PARAM).equals(Optional.of(source));
     }
 }

@@ -14,15 +14,19 @@ import io.holdfast.node.api.RestorePointApi.Resolution;
 import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.api.RestorePointApi.Wish;
 import io.holdfast.node.api.resolve.RestorePointResolver;
+import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.ClusterHistory;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.MergedCatalogReader;
+import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
+import io.holdfast.transport.wire.RemoteException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -34,8 +38,8 @@ import java.util.stream.Collectors;
 
 /** What a task must know beyond the cluster state: its client's backups, and whether the client's other machine runs. */
 record TaskLookup(PlanContext context, PlanRun run, Task task) {
-    /** A lost site may drop packets, and each step then waits this long. */
-    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+    /** For each of two probes. A lost site may drop packets, and each step then waits for both. */
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
 
     /** Less than a command waits for the start of a run. */
     private static final Duration MAX_WAIT_FOR_WAL = Duration.ofSeconds(20);
@@ -52,7 +56,7 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
         return machine() != MachinesInService.addressedMachine(client.view(), active);
     }
 
-    /** Whether the machine that the task would replace is in service for its source, and answers. */
+    /** Whether the machine that the task would replace is in service for its source, and is not silent. */
     boolean replacesLiveMachine(Client client) {
         StateQueries queries = context.stateStore().queries();
         Site replaced = machine().peer();
@@ -60,20 +64,21 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
                 || !RunPlanner.isInService(queries.state(), client, task.subject(), replaced)) {
             return false;
         }
+        Endpoint agent = queries.resolvingAt(replaced).agentOf(client);
         try {
             var _ =
                     context.rpcClients()
-                            .agent(
-                                    queries.resolvingAt(replaced).agentOf(client),
-                                    client.id(),
-                                    PROBE_TIMEOUT)
+                            .agent(agent, client.id(), PROBE_TIMEOUT)
                             .describe(
                                     DescribeRequest.newBuilder()
                                             .setContext(context.rpcClients().context())
                                             .build());
             return true;
         } catch (StatusRuntimeException e) {
-            return false;
+            // An agent that refuses runs, and so does one that is too busy for more than a
+            // connection.
+            return AgentReportTruncator.wrapError(e) instanceof RemoteException.Refused
+                    || NodeRpcClients.isListening(agent, (int) PROBE_TIMEOUT.toMillis());
         }
     }
 

@@ -7,6 +7,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.BrowseApi;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Kind;
@@ -45,6 +46,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,9 +59,6 @@ final class TaskWorker {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
     private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 
-    /** How long an agent, a catalog or the shipping of WAL may be unavailable. */
-    private static final Duration MAX_OUTAGE = Duration.ofSeconds(90);
-
     private static final int MAX_MESSAGE_CHARS = 400;
 
     private final PlanContext context;
@@ -69,6 +68,7 @@ final class TaskWorker {
     private final Site machine;
     private final TaskLookup lookup;
     private final UUID id;
+    private final Outage outage = new Outage();
     private final Thread owner = Thread.currentThread();
     private volatile PlanRun.Progress progress;
     private volatile boolean cancelled;
@@ -81,7 +81,14 @@ final class TaskWorker {
         this.machine = Site.ofWord(task.machine());
         this.lookup = new TaskLookup(context, run, task);
         this.progress = task.progress();
-        UUID hash = StateQueries.idOf(run.id() + "/" + index + "/" + task.attempt());
+        // One backup serves all sources of a client whose late writes are sought.
+        UUID hash =
+                StateQueries.idOf(
+                        run.id()
+                                + "/"
+                                + (task.seeksLateWrites() ? task.client() : index)
+                                + "/"
+                                + task.attempt());
         this.id =
                 Uuid7.of(
                         run.started().micros() / 1000,
@@ -144,16 +151,16 @@ final class TaskWorker {
     }
 
     private TaskResult performWithRetries() throws InterruptedException {
-        long firstFailure = 0;
+
         while (true) {
             try {
                 return perform();
             } catch (ApiException e) {
-                firstFailure = firstFailure == 0 ? context.nowMicros() : firstFailure;
+
                 boolean mayPass =
                         e.kind() == ApiException.Kind.UNAVAILABLE
                                 || e.kind() == ApiException.Kind.UNKNOWN;
-                if (!mayPass || context.nowMicros() - firstFailure > Micros.of(MAX_OUTAGE)) {
+                if (!mayPass || outage.isTooLongAt(context.nowMicros())) {
                     return TaskResult.failed(e.getMessage() + ". " + e.next());
                 }
                 report(progress.state(), "Waiting: " + e.getMessage());
@@ -194,6 +201,9 @@ final class TaskWorker {
         if (suspended.isPresent() && run.changesClients()) {
             return TaskResult.failed(suspended.get());
         }
+        if (task.seeksLateWrites()) {
+            return seekLateWrites(client);
+        }
         return switch (task.kind()) {
             case STOP, SHUTDOWN, START, CHECK -> act(client);
             case RESTORE -> restore(client);
@@ -201,7 +211,8 @@ final class TaskWorker {
                     run.changesClients()
                             ? warm(client)
                             : TaskResult.done("Would overwrite it with the newest backup");
-            case SAVE, LAST_BACKUP, LAST_WAL, BACKUP ->
+            case SAVE -> TaskResult.done("Left to the restore, which saves what it replaces");
+            case LAST_BACKUP, LAST_WAL, BACKUP ->
                     run.changesClients() ? backUp(client) : TaskResult.done("Would back it up");
             case SWITCHOVER -> throw new IllegalStateException("The switchover has no client");
         };
@@ -238,7 +249,7 @@ final class TaskWorker {
                             .agent(
                                     agent,
                                     client.id(),
-                                    MAX_OUTAGE.plusSeconds(task.timeoutSeconds()))
+                                    Outage.MAX.plusSeconds(task.timeoutSeconds()))
                             .act(order);
             return reply.getSucceeded()
                     ? TaskResult.done(reply.getMessage())
@@ -279,7 +290,7 @@ final class TaskWorker {
             if (needsNoRestore(client) || point.isEmpty()) {
                 return TaskResult.done("There is nothing to apply in advance");
             }
-            // Only an original has been backed up for this.
+            // An original has outdated data of its own, while that on a stand-in is unexpected.
             open(
                     client,
                     point.get(),
@@ -299,6 +310,11 @@ final class TaskWorker {
                 return run.request().test() && !isReplicated(client)
                         ? TaskResult.failed("Not tested: this machine is in service")
                         : TaskResult.done("Not restored: this machine has the current data");
+            }
+            if (MachineFiles.areIn(source)
+                    && (!needsNoRestore(client)
+                            || !BackupFacts.of(lookup.require(client).backup()).isOf(machine))) {
+                return MachineFiles.refusal(client.name(), source);
             }
             if (run.request().to() == null
                     && !run.request().test()
@@ -407,6 +423,7 @@ final class TaskWorker {
                     job().orElseThrow(() ->
                             ApiException.unavailable("Job " + id + " is not known yet", "Retry"));
             if (job.state() != JobState.OPEN) {
+                outage.onJobEnded();
                 return job;
             }
             if (progress.state() == TaskState.RUNNING
@@ -444,14 +461,7 @@ final class TaskWorker {
             return TaskResult.done("Started; the run does not wait for it");
         }
         JobRecord job = awaitJob();
-        if (task.kind() == Kind.SAVE) {
-            return job.state().isComplete()
-                    ? TaskResult.done(
-                            "Its outdated data is kept as backup " + JobPlanner.pieceIdFor(id))
-                    : TaskResult.failed(
-                            "Its outdated data is not backed up; if there is none, skip this. "
-                                    + job.message());
-        }
+
         if (!job.state().isComplete()) {
             return TaskResult.failed(
                     "Its newest data is only on its machine at %s; skipping this leaves it there.%s %s"
@@ -463,9 +473,57 @@ final class TaskWorker {
                                     job.message()));
         }
         // A restore would pass over such a backup, and take an earlier one.
-        return job.row().filter(this::lacksDataOfRun).isPresent()
-                ? TaskResult.failed("The last backup is incomplete: " + job.message())
-                : TaskResult.done("");
+        if (job.row().filter(this::lacksDataOfRun).isPresent()) {
+            return TaskResult.failed("The last backup is incomplete: " + job.message());
+        }
+        if (!SourceRestores.isClean(context.stateStore().state(), client)) {
+            return TaskResult.failed(
+                    "The last backup is suspect or bad, so its restore would be refused. After a false alarm, retry after: holdfast mark %s good"
+                            .formatted(JobPlanner.pieceIdFor(id)));
+        }
+        return job.state() == JobState.COMPLETE
+                ? TaskResult.done("")
+                : TaskResult.of(job, "The last backup has warnings: ");
+    }
+
+    /** The clients run at their new site already, so nothing here stops the run. */
+    private TaskResult seekLateWrites(Client client) throws InterruptedException {
+        String source = task.subject();
+        Optional<UUID> restored =
+                tasksOfClient()
+                        .filter(other ->
+                                other.kind() == Kind.RESTORE && other.subject().equals(source))
+                        .flatMap(other -> Stream.ofNullable(other.progress().job()))
+                        .flatMap(job -> context.stateStore().state().job(job).stream())
+                        .filter(job -> job.state().isComplete())
+                        .flatMap(job -> JobPlanner.pieceOf(job.job()).stream())
+                        .findFirst();
+        if (restored.isEmpty()) {
+            return TaskResult.done("Not compared, since it was not restored");
+        }
+        if (!LateWrites.isComparable(source)) {
+            return LateWrites.unknown("the plan has no stop hook, and a server cannot be compared");
+        }
+        try {
+            if (job().isEmpty()) {
+                openBackup(client);
+                context.jobRunner().failFast(id);
+            }
+            JobRecord job = awaitJob();
+            if (!job.state().isComplete()
+                    || BackupFacts.of(job.row().orElseThrow()).lacks().contains(source)) {
+                return LateWrites.unknown(job.message());
+            }
+            UUID late = JobPlanner.pieceIdFor(id);
+            var comparison = new BrowseApi.Comparison(late, restored.get(), Source.path(source), 0);
+            return LateWrites.of(source, restored.get(), late, context.compare().apply(comparison));
+        } catch (ApiException e) {
+            return LateWrites.unknown(e.getMessage());
+        }
+    }
+
+    private Stream<Task> tasksOfClient() {
+        return run.tasks().stream().filter(other -> other.clientName().equals(task.clientName()));
     }
 
     private boolean lacksDataOfRun(CatalogRecord backup) {
@@ -488,8 +546,18 @@ final class TaskWorker {
         if (task.kind() == Kind.LAST_BACKUP) {
             parts.removeAll(client.view().walSources().stream().map(WalSource::baseOf).toList());
         }
+        if (task.seeksLateWrites()) {
+            // Under the client's usual root, so that the agent's cache spares it the unchanged
+            // files.
+            parts.retainAll(
+                    tasksOfClient()
+                            .filter(Task::seeksLateWrites)
+                            .map(Task::subject)
+                            .filter(LateWrites::isComparable)
+                            .toList());
+        }
         Job job =
-                task.subject().isEmpty()
+                task.subject().isEmpty() || task.seeksLateWrites()
                         ? JobPlanner.backup(
                                 queries, client, client.view().backupRoot(), parts, id, piece)
                         : JobPlanner.backup(queries, client, task.subject(), id, piece);
@@ -505,7 +573,7 @@ final class TaskWorker {
     private boolean storeWal(Client client) throws InterruptedException {
         long since = context.nowMicros();
         Optional<UUID> shipper = Optional.empty();
-        while (context.nowMicros() - since < Micros.of(MAX_OUTAGE)) {
+        while (context.nowMicros() - since < Micros.of(Outage.MAX)) {
             List<JobRecord> jobs =
                     context.stateStore().state().jobsOf(client.id()).stream()
                             .filter(job ->

@@ -1,0 +1,58 @@
+package io.holdfast.node.plans;
+
+import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Source;
+import java.util.List;
+
+/**
+ * The files that make a machine itself: its accounts, keys, disks and addresses. Plans and warm copies never put them onto the
+ * client's other machine, which might not start or be reachable afterwards. Pure.
+ */
+final class MachineFiles {
+    private static final List<String> PATHS =
+            List.of(
+                    "/boot",
+                    "/etc/crypttab",
+                    "/etc/fstab",
+                    "/etc/group",
+                    "/etc/gshadow",
+                    "/etc/hostname",
+                    "/etc/hosts",
+                    "/etc/machine-id",
+                    "/etc/netplan",
+                    "/etc/network",
+                    "/etc/NetworkManager",
+                    "/etc/passwd",
+                    "/etc/shadow",
+                    "/etc/ssh",
+                    "/etc/sysconfig/network",
+                    "/etc/sysconfig/network-scripts",
+                    "/etc/systemd/network");
+
+    private MachineFiles() {}
+
+    /** Whether a source has any of them, as {@code /} and {@code /etc} do, and {@code /etc/nginx} does not. */
+    static boolean areIn(String source) {
+        return !Source.isNamed(source)
+                && PATHS.stream().anyMatch(path -> ClientResource.overlap(path, source));
+    }
+
+    /** Whether a source has the client's data too, so that no application may start without it. */
+    static boolean isWholeMachine(String source) {
+        return source.equals("/");
+    }
+
+    /** The result of a task that was to restore such a source onto the other machine. */
+    static TaskResult refusal(String client, String source) {
+        if (isWholeMachine(source)) {
+            return TaskResult.failed(
+                    "Not restored: / would replace the other machine's system. Make the folders with data sources of their own. To recover now, restore each by hand, then: holdfast client confirm %s, and retry"
+                            .formatted(client));
+        }
+        return new TaskResult(
+                TaskState.WARNING,
+                "Not restored: each machine keeps its own accounts, keys, disks and addresses. Take what you need from: holdfast restore %1$s:%2$s --target FOLDER. Then: holdfast client confirm %1$s --source %2$s --always"
+                        .formatted(client, source));
+    }
+}
