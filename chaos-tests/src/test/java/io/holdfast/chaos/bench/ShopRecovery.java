@@ -316,6 +316,8 @@ final class ShopRecovery implements AutoCloseable {
         // The move itself must protect these changes.
         addOrders(dr, 100);
         Expected expected = expectationsOf(dr, change(dr));
+        // The lost site may have stored a last checkpoint of WAL, without any order.
+        operator.holdfast("reconcile", "release", "db1", "--yes");
         PlanOperator.tell("Moving home");
         operator.startClock();
         PlanOperator.tell(operator.holdfast("plan", "run", "shop", "--to", "local", "--yes"));

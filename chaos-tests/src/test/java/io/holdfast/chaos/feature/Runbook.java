@@ -95,12 +95,6 @@ final class Runbook {
         }
     }
 
-    /** Types the next command, for which the page's text announces another result than success. */
-    Result typeNext() throws Exception {
-        Step step = steps.removeFirst();
-        return keyboard.type(filled(step.machine()), filled(step.command()));
-    }
-
     /** Types all the rest. */
     void follow() throws Exception {
         assertThat(steps).isNotEmpty();

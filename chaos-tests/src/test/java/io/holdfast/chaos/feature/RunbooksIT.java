@@ -109,6 +109,7 @@ class RunbooksIT {
         Files.writeString(www.resolve("index.html"), "of a client without a stand-in");
         TreeDigest site = TreeDigest.of(www);
         values.put("/var/www", www.toString());
+        values.put("/srv/late", cluster.folder.resolve("late").toString());
         values.put("web1.dr.example", cluster.dr(23));
         cluster.holdfast.addClient("web1", www, "--address", cluster.local(23) + ":3456");
         cluster.launch.startAgent("web1-local");
@@ -133,16 +134,17 @@ class RunbooksIT {
         cluster.says(0, "backup", "crit", "--wait-for", "local");
         cluster.launch.startAgent("crit-local");
         cluster.launch.startAgent("web1-local");
-        page.followUpTo("Fail back");
-        page.typeNext();
+        page.followUpTo("If production lacks something");
         cluster.awaitStatus(status -> status.replication().equals("SYNC"));
-        Result restore = page.typeNext();
-        assertThat(restore.exit()).as("%s", restore).isEqualTo(6);
-        assertThat(restore.out()).contains(unseen.toString());
+        Result refused =
+                cluster.holdfast.execute("plan", "run", "critical", "--to", "local", "--yes");
+        assertThat(refused.exit()).as("%s", refused).isEqualTo(3);
+        assertThat(refused.err()).contains(unseen.toString(), "holdfast reconcile release crit");
+        assertThat(cluster.holdfast.status().activeSite()).isEqualTo("dr");
         page.follow();
 
         assertSame(atDr, cluster.source);
-        cluster.restoresTo(unseen, late, "unseen");
+        assertSame(late, cluster.folder.resolve("late"));
         cluster.says(0, "schedule", "show", "unseen");
     }
 

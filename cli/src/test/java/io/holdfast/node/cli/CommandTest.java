@@ -1010,6 +1010,59 @@ class CommandTest {
         LOCAL.returned = ReconcileView.NONE;
     }
 
+    private static ReconcileView returnedLate(UUID client, UUID hold) {
+        var late =
+                new ReconcileView.Late(
+                        FakeNodeApi.PIECE,
+                        client,
+                        "late",
+                        "local",
+                        List.of("/data"),
+                        Moment.of(1),
+                        Moment.of(2),
+                        hold);
+        return new ReconcileView(
+                "DONE",
+                "local",
+                null,
+                7,
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                false,
+                null,
+                0,
+                0,
+                0,
+                0,
+                null,
+                List.of(late));
+    }
+
+    @Test
+    void onlyTheNamedClientsLateBackupsAreReleasedAndOnlyAfterAsking() throws IOException {
+        UUID hold = new UUID(7, 4);
+        var client =
+                new ResourceView(
+                        FakeNodeApi.CLIENT, 1, "", "", "late", "client", Map.of(), null, Map.of());
+        LOCAL.resources.add(client);
+        LOCAL.asked.clear();
+        LOCAL.returned = returnedLate(new UUID(7, 5), hold);
+        assertThat(asked("reconcile", "release", "late", "--yes").out()).contains("no late backup");
+        LOCAL.returned = returnedLate(FakeNodeApi.CLIENT, hold);
+        assertThat(asked("reconcile", "release", "mistyped", "--yes").code()).isNotZero();
+        assertThat(asked("reconcile", "release", "late").code()).isEqualTo(ExitCode.USAGE);
+        assertThat(LOCAL.asked).noneMatch(a -> a.startsWith("release"));
+
+        assertThat(asked("reconcile", "release", "late", "--yes", "--reason", "merged").code())
+                .isZero();
+        assertThat(LOCAL.asked).anyMatch(a -> a.startsWith("release " + hold + " merged"));
+        LOCAL.resources.remove(client);
+        LOCAL.returned = ReconcileView.NONE;
+    }
+
     @Test
     void aRevocationIsNotSignedAwayByMistake() throws IOException {
         LOCAL.returned =

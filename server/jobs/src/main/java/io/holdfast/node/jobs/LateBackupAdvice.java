@@ -7,6 +7,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourceKind;
+import io.holdfast.standard.WalSource;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
@@ -97,7 +98,8 @@ public record LateBackupAdvice(String client, List<LateBackup> backups, boolean 
         if (!Source.isNamed(source)) {
             return piece + " --target FOLDER";
         }
-        String what = TerminalEscaper.shellQuote(piece + ":" + LateBackup.serverOf(source));
+        String what =
+                TerminalEscaper.shellQuote(piece + (WalSource.isWal(source) ? "" : ":" + source));
         String method = Source.parse(source).method();
         return what
                 + switch (SourceKind.of(method).orElse(SourceKind.FILES)) {

@@ -184,8 +184,7 @@ class LateBackupTest {
             assertThat(advice())
                     .contains(
                             "from 2023-11-14T22:23:20Z to 2023-11-14T22:23:49Z, in pgbase://main",
-                            returned.row().orElseThrow().piece() + ":pgbase://main",
-                            "--until latest");
+                            returned.row().orElseThrow().piece() + " --until latest");
         }
     }
 
