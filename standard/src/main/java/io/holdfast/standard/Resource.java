@@ -58,6 +58,11 @@ public record Resource(
         return new Resource(id, domain, category, name, type, fields, catalog, optional);
     }
 
+    /** The client that a {@linkplain Type#isClientRecord client's record} is about. */
+    public UUID recordedClient() {
+        return UUID.fromString(name.split(" ", 2)[0]);
+    }
+
     public enum Type {
         /** A system whose data is backed up. */
         CLIENT,
@@ -101,7 +106,7 @@ public record Resource(
         PORTAL,
         /** A data owner's signed verdict on a restore test. */
         VERDICT,
-        /** Portal data about a person or a client: settings, a hand-over, a message, or marks on backups. */
+        /** Portal data about a person or a client: settings, a hand-over or a message. */
         OWNER_NOTE,
         /** The packages of a method, and which version each client is to have; signed. */
         METHOD,
@@ -116,7 +121,23 @@ public record Resource(
         /** A recovery plan. */
         PLAN,
         /** A run or test of a recovery plan, or a guest's screen from a test. */
-        PLAN_RUN;
+        PLAN_RUN,
+        /** The suspect, bad and good marks on a client's backups. */
+        BACKUP_MARKS,
+        /** Which of a client's two machines was in service, and when. */
+        MACHINES_IN_SERVICE,
+        /** The guests that a client's source pattern has found. */
+        FOUND_GUESTS,
+        /** A backup from a lost site whose changes production lacks. */
+        LATE_BACKUP;
+
+        /** Whether the cluster keeps it about one client. Its name begins with that client's id. */
+        public boolean isClientRecord() {
+            return this == BACKUP_MARKS
+                    || this == MACHINES_IN_SERVICE
+                    || this == FOUND_GUESTS
+                    || this == LATE_BACKUP;
+        }
 
         /** The word in commands and the API: {@code domain-key}. The cluster state stores {@link #name()} instead. */
         public String word() {

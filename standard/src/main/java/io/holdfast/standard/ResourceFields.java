@@ -120,6 +120,7 @@ public final class ResourceFields {
                     case APPROVAL, FOUR_EYES -> resource;
                     case REHEARSAL -> RehearsalResource.of(resource).toResource(id);
                     case ACCOUNT, SIGN_ON, PORTAL, VERDICT, OWNER_NOTE -> resource;
+                    case BACKUP_MARKS, MACHINES_IN_SERVICE, FOUND_GUESTS, LATE_BACKUP -> resource;
                     case OWNER -> OwnerResource.of(resource).toResource(id);
                     case OPERATOR -> OperatorResource.of(resource).toResource(id);
                     case PLAN -> PlanResource.of(resource).toResource(id);

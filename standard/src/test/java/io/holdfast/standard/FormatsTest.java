@@ -238,6 +238,8 @@ class FormatsTest {
                                 case REHEARSAL -> RehearsalResource.of(resource).toResource(ID);
                                 case INVITATION, METHOD, VENDOR -> resource;
                                 case ACCOUNT, SIGN_ON, PORTAL, VERDICT, OWNER_NOTE -> resource;
+                                case BACKUP_MARKS, MACHINES_IN_SERVICE, FOUND_GUESTS, LATE_BACKUP ->
+                                        resource;
                                 case OWNER -> OwnerResource.of(resource).toResource(ID);
                                 case OPERATOR -> OperatorResource.of(resource).toResource(ID);
                                 case REVOCATION -> RevocationResource.of(resource).toResource(ID);

@@ -57,6 +57,7 @@ final class RecordGrowthLimit {
                                 + state.resources().stream()
                                         .map(VersionedResource::resource)
                                         .filter(r -> !SEPARATELY_LIMITED_TYPES.contains(r.type()))
+                                        .filter(r -> !r.type().isClientRecord())
                                         .mapToLong(RecordGrowthLimit::estimateBytes)
                                         .sum()
                         > MAX_RESOURCE_BYTES) {

@@ -20,7 +20,10 @@ final class FieldMerge {
                     Resource.Type.CONTACT,
                     Resource.Type.LINK,
                     Resource.Type.PLAN,
-                    Resource.Type.OWNER_NOTE);
+                    Resource.Type.OWNER_NOTE,
+                    Resource.Type.BACKUP_MARKS,
+                    Resource.Type.MACHINES_IN_SERVICE,
+                    Resource.Type.FOUND_GUESTS);
 
     private FieldMerge() {}
 

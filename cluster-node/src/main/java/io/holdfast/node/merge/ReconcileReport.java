@@ -27,7 +27,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** The report of a site that has returned after a forced failover. Pure. */
 public final class ReconcileReport {
@@ -151,17 +150,34 @@ public final class ReconcileReport {
         Optional<Resource> named = item.lastKnown().or(() -> ours.map(VersionedResource::resource));
         return new ReconcileView.Setting(
                 item.id(),
-                named.map(Resource::name).orElse(item.id().toString()),
+                named.map(r -> displayName(state, r)).orElse(item.id().toString()),
                 named.map(r -> r.type().word()).orElse(""),
                 kind.name(),
-                detail(item, ours.map(VersionedResource::resource), kind, change.needsPassphrase()),
-                view(item.base(), -1),
-                view(item.theirs(), -1),
-                ours.map(o -> Invitation.redactedView(o.resource(), o.version())).orElse(null));
+                change.disputedMachine()
+                        .filter(_ -> kind == DivergenceDetector.Kind.CONFLICT)
+                        .map(MachineMerge::describeConflict)
+                        .orElseGet(() ->
+                                detail(
+                                        item,
+                                        ours.map(VersionedResource::resource),
+                                        kind,
+                                        change.needsPassphrase())),
+                item.base().map(r -> view(r, -1)).orElse(null),
+                item.theirs().map(r -> view(r, -1)).orElse(null),
+                ours.map(o -> view(o.resource(), o.version())).orElse(null));
     }
 
-    private static @Nullable ResourceView view(Optional<Resource> resource, long version) {
-        return resource.map(r -> Invitation.redactedView(r, version)).orElse(null);
+    private static String displayName(ClusterState state, Resource resource) {
+        return resource.type().isClientRecord()
+                ? ApiViewFactory.clientName(state, resource.recordedClient())
+                : resource.name();
+    }
+
+    private static ResourceView view(Resource resource, long version) {
+        ResourceView view = Invitation.redactedView(resource, version);
+        return resource.type() == Resource.Type.MACHINES_IN_SERVICE
+                ? MachineMerge.inWords(view)
+                : view;
     }
 
     private static String detail(

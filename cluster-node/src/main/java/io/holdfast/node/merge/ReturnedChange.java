@@ -20,7 +20,6 @@ import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** One item of a returned site's report, and what {@code reconcile apply} makes of it. Immutable. */
@@ -55,12 +54,20 @@ public final class ReturnedChange {
     /** Classifies the item. It is IDENTICAL once applying it would change nothing. */
     DivergenceDetector.Kind kind() {
         DivergenceDetector.Kind kind = DivergenceDetector.classify(item, state);
-        if (needsPassphrase()) {
+        if (needsPassphrase()
+                || (kind != DivergenceDetector.Kind.OBSOLETE && disputedMachine().isPresent())) {
             return DivergenceDetector.Kind.CONFLICT;
         }
         return kind != DivergenceDetector.Kind.OBSOLETE && result().equals(ours)
                 ? DivergenceDetector.Kind.IDENTICAL
                 : kind;
+    }
+
+    /** The change by which applying the item would take a machine out of service that was in service here. */
+    Optional<MachinesInService.Change> disputedMachine() {
+        return item.theirs()
+                .filter(theirs -> theirs.type() == Resource.Type.MACHINES_IN_SERVICE)
+                .flatMap(theirs -> MachineMerge.firstDisputed(state, theirs));
     }
 
     /** Whether the item is or uses a key that this site lacks and that this site's passphrases cannot unlock. */
@@ -127,20 +134,8 @@ public final class ReturnedChange {
                     ? merged
                     : merged.withOptional(ClientNames.FORMER_NAMES_KEY, String.join("\n", former));
         }
-        if (own.type() == Resource.Type.OWNER_NOTE
-                && own.name().startsWith(MachinesInService.NAME_PREFIX)) {
-            // Without this site's confirmations, a replaced machine's backups would be the default
-            // again.
-            return FieldMerge.withInfo(
-                    merged,
-                    MachinesInService.CHANGES_KEY,
-                    Stream.of(own, merged)
-                            .flatMap(note ->
-                                    note.info()
-                                            .getOrDefault(MachinesInService.CHANGES_KEY, "")
-                                            .lines())
-                            .distinct()
-                            .collect(Collectors.joining("\n")));
+        if (own.type() == Resource.Type.MACHINES_IN_SERVICE) {
+            return MachineMerge.withOurChanges(merged, own);
         }
         String lock = own.info().get(PolicyResource.LOCK);
         return lock != null && ReferentialIntegrity.weakenedLock(own, theirs).isPresent()

@@ -20,6 +20,7 @@ import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Micros;
@@ -97,6 +98,7 @@ final class StateRollForward {
                 Optional.of(found.row().header()),
                 new JobTotals(CatalogRowBuilder.fileCount(row), 0, row.sizeBytes(), 0, 0, 0, 1),
                 "Found in the store by a recovery; what its agent had reported is not known.",
+                EndReason.OTHER,
                 Optional.empty(),
                 0,
                 true,

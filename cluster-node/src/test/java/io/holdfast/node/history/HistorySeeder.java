@@ -41,6 +41,7 @@ import io.holdfast.standard.Chunking;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.CronSchedule;
 import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.RestoreSpec;
@@ -282,6 +283,7 @@ public final class HistorySeeder {
                                     Optional.empty(),
                                     JobTotals.NONE,
                                     "The agent did not answer for 30 s. Start the agent, then run the job again",
+                                    EndReason.AGENT_UNREACHABLE,
                                     Optional.empty()));
                 } else {
                     PieceHeader piece = complete(source, job);

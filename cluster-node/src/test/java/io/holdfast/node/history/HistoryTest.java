@@ -32,7 +32,6 @@ import io.holdfast.node.jobs.ScheduledJobIds;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.EndMessage;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.EndReason;
@@ -491,9 +490,11 @@ class HistoryTest {
         JobRecord backup = backUp(1);
         assertThat(
                         HistoryRunExtractor.outcome(
-                                failedRestore(backup, 2, "/x is not empty; nothing was restored")))
+                                failedRestore(backup, 2, "/x is not empty", EndReason.REFUSED)))
                 .isEmpty();
-        assertThat(HistoryRunExtractor.outcome(failedRestore(backup, 3, "A chunk is damaged")))
+        assertThat(
+                        HistoryRunExtractor.outcome(
+                                failedRestore(backup, 3, "A chunk is damaged", EndReason.OTHER)))
                 .get()
                 .hasToString("RESTORE_FAILED");
     }
@@ -501,20 +502,12 @@ class HistoryTest {
     @Test
     void theReasonDecidesWhetherARestoreHasFailedAndNotTheWording() throws Exception {
         JobRecord backup = backUp(1);
-        int number = 2;
-        for (String stored :
-                List.of(
-                        EndMessage.encode(
-                                "The server has stopped; nothing was restored", EndReason.OTHER),
-                        "Its agent says: Nothing was restored: loading t failed with error 1064",
-                        "Its agent says: A binary log of this backup is damaged; nothing was restored")) {
-            assertThat(HistoryRunExtractor.outcome(failedRestore(backup, number++, stored)))
-                    .get()
-                    .hasToString("RESTORE_FAILED");
-        }
+        JobRecord failed =
+                failedRestore(
+                        backup, 2, "The server has stopped; nothing was restored", EndReason.OTHER);
+        assertThat(HistoryRunExtractor.outcome(failed)).get().hasToString("RESTORE_FAILED");
 
-        JobRecord refused =
-                failedRestore(backup, number, EndMessage.encode("It exists", EndReason.REFUSED));
+        JobRecord refused = failedRestore(backup, 3, "It exists", EndReason.REFUSED);
         assertThat(
                         HistoryRunExtractor.outcome(
                                 cluster.reread().state().job(refused.id()).orElseThrow()))
@@ -522,7 +515,8 @@ class HistoryTest {
         assertThat(refused.message()).isEqualTo("It exists");
     }
 
-    private JobRecord failedRestore(JobRecord backup, int number, String message) {
+    private JobRecord failedRestore(
+            JobRecord backup, int number, String message, EndReason reason) {
         var job =
                 JobPlanner.restore(
                         backup.row().orElseThrow(),
@@ -530,6 +524,9 @@ class HistoryTest {
                         RestoreSpec.to("/x"),
                         TestCluster.jobId(number));
         return cluster.end(
-                cluster.open(job, "restore", TestCluster.CRIT, ""), JobState.FAILED, message);
+                cluster.open(job, "restore", TestCluster.CRIT, ""),
+                JobState.FAILED,
+                message,
+                reason);
     }
 }

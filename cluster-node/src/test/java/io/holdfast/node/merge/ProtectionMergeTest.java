@@ -5,6 +5,7 @@ import static io.holdfast.node.state.TestCluster.NONCRIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.TestCluster;
@@ -314,6 +315,59 @@ class ProtectionMergeTest {
                         MachinesInService.of(sites.active().state(), CRIT)
                                 .unconfirmedSources(List.of("/etc", "/data"), Site.DR, 3))
                 .isEmpty();
+    }
+
+    /** Both sites were active, and each went on with its own machine. */
+    @ParameterizedTest
+    @CsvSource({"/data, /data", "/data/db, /data"})
+    void twoMachinesInServiceAreAConflict(String confirmed, String source) {
+        SplitSites sites = SplitSites.after(local);
+        local.apply(
+                MachinesInService.of(local.state(), CRIT)
+                        .withMachineInService(List.of(confirmed), Site.DR, 60_000_000, _ -> 0)
+                        .toCommand());
+        UUID item = sites.merge().divergenceReports().getFirst().resources().getFirst().id();
+
+        ReconcileView.Setting setting = ReconcileReport.setting(sites.change(item));
+
+        assertThat(setting.classification()).isEqualTo("CONFLICT");
+        assertThat(setting.resource()).isEqualTo("crit");
+        assertThat(setting.detail()).contains("both machines were in service");
+        assertThat(setting.differences())
+                .extracting(ReconcileView.Difference::theirs)
+                .contains("stand-in from 1970-01-01T00:01:00Z: " + confirmed);
+
+        sites.apply(item);
+        assertThat(
+                        MachinesInService.of(sites.active().state(), CRIT)
+                                .unconfirmedSources(List.of(source), Site.LOCAL, Long.MAX_VALUE))
+                .containsExactly(confirmed);
+    }
+
+    /** The original's backups of that time would become unconfirmed, although it is in service again. */
+    @Test
+    void aStandInThatWasInServiceOnlyForAWhileIsAConflictToo() {
+        SplitSites sites = SplitSites.after(local);
+        local.apply(
+                MachinesInService.of(local.state(), CRIT)
+                        .withMachineInService(List.of("/data"), Site.DR, 1, _ -> 0)
+                        .withMachineInService(List.of("/data"), Site.LOCAL, 2, _ -> 0)
+                        .toCommand());
+        UUID item = sites.merge().divergenceReports().getFirst().resources().getFirst().id();
+
+        assertThat(sites.change(item).kind()).isEqualTo(DivergenceDetector.Kind.CONFLICT);
+    }
+
+    @Test
+    void aSharedSourceTakesNoMachineOutOfService() {
+        SplitSites sites = SplitSites.after(local);
+        local.apply(
+                MachinesInService.of(local.state(), CRIT)
+                        .withReplicated(List.of("/data"), true)
+                        .toCommand());
+        UUID item = sites.merge().divergenceReports().getFirst().resources().getFirst().id();
+
+        assertThat(sites.change(item).kind()).isEqualTo(DivergenceDetector.Kind.ADDITIVE);
     }
 
     private TestCluster addShop() {

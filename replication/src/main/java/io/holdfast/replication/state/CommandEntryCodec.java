@@ -49,12 +49,14 @@ final class CommandEntryCodec {
             case StateCommand.JobAmended c ->
                     b.getJobAmendedBuilder().setJob(StateValueCodec.job(c.job()));
             case StateCommand.JobEnded c -> {
+                StoredEnd stored = StoredEnd.of(c.state(), c.message(), c.reason());
                 var end =
                         b.getJobEndedBuilder()
                                 .setJob(uuid(c.job()))
                                 .setState(c.state().name())
                                 .setTotals(StateValueCodec.totals(c.totals()))
-                                .setMessage(c.message());
+                                .setMessage(stored.message())
+                                .setReason(stored.reason());
                 c.row().ifPresent(r -> end.setRow(StateValueCodec.row(r)));
                 c.pieceHeader().ifPresent(h -> end.setPieceHeader(ByteString.copyFrom(h.bytes())));
                 c.stored().ifPresent(s -> end.setStored(StateValueCodec.position(s)));
@@ -246,15 +248,18 @@ final class CommandEntryCodec {
                     new StateCommand.JobAmended(StateValueCodec.job(e.getJobAmended().getJob()));
             case JOB_ENDED -> {
                 var c = e.getJobEnded();
+                JobState state = JobState.ofWord(c.getState());
+                StoredEnd stored = new StoredEnd(c.getMessage(), c.getReason());
                 yield new StateCommand.JobEnded(
                         uuid(c.getJob()),
-                        JobState.ofWord(c.getState()),
+                        state,
                         c.hasRow()
                                 ? Optional.of(StateValueCodec.row(c.getRow()))
                                 : Optional.empty(),
                         StateValueCodec.chunkId(c.getPieceHeader()),
                         StateValueCodec.totals(c.getTotals()),
-                        c.getMessage(),
+                        stored.readMessage(state),
+                        stored.readReason(state),
                         c.hasStored()
                                 ? Optional.of(StateValueCodec.position(c.getStored()))
                                 : Optional.empty());

@@ -20,7 +20,8 @@ import java.util.UUID;
  * @param endedMicros 0 while it is open
  * @param row the catalog row of its piece, kept so that it can be written again
  * @param pieceHeader the id of the committed PIECE frame
- * @param storedMessage the {@link #message} and the {@link #reason}, as an {@link EndMessage}
+ * @param message explains any outcome other than COMPLETE
+ * @param reason why the job has failed or was cancelled; otherwise OTHER
  * @param stored where the piece was committed
  * @param protectedMicros when the piece became DR_PROTECTED, or 0
  * @param recovered whether it came from a returned site after a forced failover (RECOVERED_FROM_DIVERGENCE)
@@ -40,7 +41,8 @@ public record JobRecord(
         Optional<CatalogRecord> row,
         Optional<ChunkId> pieceHeader,
         JobTotals totals,
-        String storedMessage,
+        String message,
+        EndReason reason,
         Optional<StorePosition> stored,
         long protectedMicros,
         boolean recovered,
@@ -61,16 +63,6 @@ public record JobRecord(
 
     /** The level of a job that imports another program's backup. */
     public static final String IMPORT_LEVEL = JobKind.IMPORT_LEVEL;
-
-    /** Returns the explanation of any outcome other than COMPLETE. */
-    public String message() {
-        return EndMessage.textOf(storedMessage);
-    }
-
-    /** Why the job has failed or was cancelled. */
-    public EndReason reason() {
-        return EndMessage.reasonOf(storedMessage);
-    }
 
     public JobKind jobKind() {
         return JobKind.of(kind, level);
@@ -179,6 +171,7 @@ public record JobRecord(
                 end.pieceHeader(),
                 end.totals(),
                 end.message(),
+                end.reason(),
                 end.stored(),
                 0,
                 recovered,
@@ -226,7 +219,8 @@ public record JobRecord(
                 row,
                 pieceHeader,
                 totals,
-                storedMessage,
+                message,
+                reason,
                 stored,
                 protectedAt,
                 hasRecovered,

@@ -7,6 +7,7 @@ import io.holdfast.replication.proto.cluster.v1.State;
 import io.holdfast.replication.state.CommandReply.Code;
 import io.holdfast.replication.state.CommandReply.Done;
 import io.holdfast.replication.state.CommandReply.Refused;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import java.util.ArrayList;
@@ -189,6 +190,7 @@ final class JobSection extends ClusterStateSection {
                         Optional.empty(),
                         JobTotals.NONE,
                         "",
+                        EndReason.OTHER,
                         Optional.empty(),
                         0,
                         false,
@@ -382,6 +384,7 @@ final class JobSection extends ClusterStateSection {
                                     JobTotals.NONE,
                                     "Interrupted by the change to epoch %s; run it again."
                                             .formatted(newEpoch),
+                                    EndReason.INTERRUPTED,
                                     Optional.empty()),
                             nowMicros));
         }

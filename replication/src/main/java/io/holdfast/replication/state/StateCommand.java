@@ -6,6 +6,7 @@ import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.modeswitch.FailoverProfile;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
@@ -69,6 +70,7 @@ public sealed interface StateCommand {
             Optional<ChunkId> pieceHeader,
             JobTotals totals,
             String message,
+            EndReason reason,
             Optional<StorePosition> stored)
             implements StateCommand {
         public JobEnded {
@@ -77,8 +79,22 @@ public sealed interface StateCommand {
             }
         }
 
-        public JobEnded withOutcome(JobState otherState, String otherMessage) {
-            return new JobEnded(job, otherState, row, pieceHeader, totals, otherMessage, stored);
+        /** An end that has no particular reason. */
+        public JobEnded(
+                UUID job,
+                JobState state,
+                Optional<CatalogRecord> row,
+                Optional<ChunkId> pieceHeader,
+                JobTotals totals,
+                String message,
+                Optional<StorePosition> stored) {
+            this(job, state, row, pieceHeader, totals, message, EndReason.OTHER, stored);
+        }
+
+        public JobEnded withOutcome(
+                JobState otherState, String otherMessage, EndReason otherReason) {
+            return new JobEnded(
+                    job, otherState, row, pieceHeader, totals, otherMessage, otherReason, stored);
         }
     }
 

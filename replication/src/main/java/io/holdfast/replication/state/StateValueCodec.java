@@ -261,13 +261,14 @@ final class StateValueCodec {
     }
 
     static io.holdfast.replication.proto.cluster.v1.Resource resource(Resource r) {
+        StoredResourceType stored = StoredResourceType.of(r);
         var b =
                 io.holdfast.replication.proto.cluster.v1.Resource.newBuilder()
                         .setId(uuid(r.id()))
                         .setDomain(r.domain())
                         .setCategory(r.category())
-                        .setName(r.name())
-                        .setType(r.type().name())
+                        .setName(stored.name())
+                        .setType(stored.type().name())
                         .addAllInfo(texts(r.info()))
                         .addAllOptional(texts(r.optional()));
         r.catalog().ifPresent(b::setCatalog);
@@ -275,12 +276,14 @@ final class StateValueCodec {
     }
 
     static Resource resource(io.holdfast.replication.proto.cluster.v1.Resource p) {
+        StoredResourceType read =
+                new StoredResourceType(resourceType(p.getType()), p.getName()).migrated();
         return new Resource(
                 uuid(p.getId()),
                 p.getDomain(),
                 p.getCategory(),
-                p.getName(),
-                resourceType(p.getType()),
+                read.name(),
+                read.type(),
                 texts(p.getInfoList()),
                 p.hasCatalog() ? Optional.of(p.getCatalog()) : Optional.empty(),
                 texts(p.getOptionalList()));
@@ -425,6 +428,7 @@ final class StateValueCodec {
     }
 
     static io.holdfast.replication.proto.cluster.v1.JobState jobRecord(JobRecord j) {
+        StoredEnd end = StoredEnd.of(j.state(), j.message(), j.reason());
         var b =
                 io.holdfast.replication.proto.cluster.v1.JobState.newBuilder()
                         .setJob(job(j.job()))
@@ -436,7 +440,8 @@ final class StateValueCodec {
                         .setState(j.state().name())
                         .setEndedMicros(j.endedMicros())
                         .setTotals(totals(j.totals()))
-                        .setMessage(j.storedMessage())
+                        .setMessage(end.message())
+                        .setReason(end.reason())
                         .setProtectedMicros(j.protectedMicros())
                         .setRecovered(j.recovered())
                         .setExpiredMicros(j.expiredMicros())
@@ -449,6 +454,8 @@ final class StateValueCodec {
     }
 
     static JobRecord jobRecord(io.holdfast.replication.proto.cluster.v1.JobState p) {
+        JobState state = JobState.ofWord(p.getState());
+        StoredEnd end = new StoredEnd(p.getMessage(), p.getReason());
         return new JobRecord(
                 job(p.getJob()),
                 p.getKind(),
@@ -456,12 +463,13 @@ final class StateValueCodec {
                 p.getLevel(),
                 epoch(p.getEpoch()),
                 p.getOpenedMicros(),
-                JobState.ofWord(p.getState()),
+                state,
                 p.getEndedMicros(),
                 p.hasRow() ? Optional.of(row(p.getRow())) : Optional.empty(),
                 chunkId(p.getPieceHeader()),
                 totals(p.getTotals()),
-                p.getMessage(),
+                end.readMessage(state),
+                end.readReason(state),
                 p.hasStored() ? Optional.of(position(p.getStored())) : Optional.empty(),
                 p.getProtectedMicros(),
                 p.getRecovered(),

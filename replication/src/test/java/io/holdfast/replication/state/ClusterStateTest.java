@@ -15,6 +15,7 @@ import com.google.protobuf.ByteString;
 import io.holdfast.modeswitch.AckPolicy;
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.modeswitch.FailoverProfile;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.ReplicationResource;
@@ -438,6 +439,7 @@ class ClusterStateTest {
                                 Optional.of(Samples.chunk(99)),
                                 other.totals(),
                                 "",
+                                EndReason.OTHER,
                                 other.stored(),
                                 0,
                                 false,

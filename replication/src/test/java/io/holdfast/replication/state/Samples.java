@@ -382,6 +382,7 @@ public final class Samples {
                 end.pieceHeader(),
                 end.totals(),
                 end.message(),
+                end.reason(),
                 end.stored(),
                 0,
                 false,

@@ -65,7 +65,7 @@ public final class ReconcileCommand extends ApiCommand {
 
         @Option(
                 names = "--additive",
-                description = "Everything that is new and whose name is free.")
+                description = "Everything that is new here and conflicts with nothing.")
         private boolean additive;
 
         @Override

@@ -25,6 +25,7 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Micros;
@@ -166,6 +167,7 @@ public record JobService(
                 Optional.empty(),
                 JobTotals.NONE,
                 refused.getMessage() + " " + refused.next(),
+                EndReason.REFUSED,
                 Optional.empty());
     }
 

@@ -11,6 +11,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.WalSource;
@@ -185,6 +186,7 @@ public final class CatalogRowBuilder {
                         Optional.of(listed.header()),
                         new JobTotals(fileCount(row), 0, row.sizeBytes(), 0, 0, 0, 1),
                         message,
+                        EndReason.OTHER,
                         Optional.empty(),
                         0,
                         true,

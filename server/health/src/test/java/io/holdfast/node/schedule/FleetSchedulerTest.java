@@ -18,10 +18,10 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
-import io.holdfast.replication.state.LegacyReasons;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Job;
@@ -194,16 +194,11 @@ class FleetSchedulerTest {
                                             Optional.empty(),
                                             JobTotals.NONE,
                                             "Interrupted: the client is away",
+                                            EndReason.INTERRUPTED,
                                             Optional.empty())));
         }
 
         assertThat(begun).hasSizeBetween(8, 10);
-        assertThat(
-                        LegacyReasons.of("Its agent says: Storage a:1 does not answer. Data")
-                                .isDisconnection())
-                .isTrue();
-        assertThat(LegacyReasons.of("Its agent says: There is no /home/ada").isDisconnection())
-                .isFalse();
     }
 
     @Test

@@ -19,11 +19,9 @@ import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.replication.state.EndMessage;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
-import io.holdfast.replication.state.LegacyReasons;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.StorePosition;
 import io.holdfast.standard.CatalogRecord;
@@ -140,7 +138,7 @@ final class JobFinalizer {
                                             ? outcome.getMessage()
                                             : failureMessage(job, outcome),
                             Optional.empty()),
-                    reasonOf(outcome));
+                    EndReason.ofWord(outcome.getReason()));
         } else {
             endCompleteBackup(job, outcome, state, counted, shrunk);
         }
@@ -203,12 +201,6 @@ final class JobFinalizer {
                                 .collect(Collectors.joining(". ")),
                         Optional.of(new StorePosition(piece.store(), piece.position()))),
                 EndReason.OTHER);
-    }
-
-    private static EndReason reasonOf(Outcome outcome) {
-        return outcome.getReason().isEmpty()
-                ? LegacyReasons.of(outcome.getMessage())
-                : EndReason.ofWord(outcome.getReason());
     }
 
     private Outcome withVanishedGuests(JobRecord job, Outcome outcome) {
@@ -487,15 +479,14 @@ final class JobFinalizer {
     }
 
     /**
-     * Encodes the reason in the message. A roaming client's disconnect becomes CANCELLED rather than FAILED. So does a
+     * Adds the reason to a failure. A roaming client's disconnect becomes CANCELLED rather than FAILED. So does a
      * checkpointed log backup, which needs no successor because the next one starts by itself, and an undo copy, whose restore has ended.
      */
     private StateCommand.JobEnded withReason(StateCommand.JobEnded ended, EndReason reason) {
         Optional<JobRecord> job = stateStore.state().job(ended.job());
         if (ended.state() == JobState.CHECKPOINTED
                 && job.filter(j -> j.isLogShipping() || j.isUndoCopy()).isPresent()) {
-            return ended.withOutcome(
-                    JobState.CANCELLED, EndMessage.encode("Stopped for a switchover", reason));
+            return ended.withOutcome(JobState.CANCELLED, "Stopped for a switchover", reason);
         }
         if (ended.state() == JobState.FAILED
                 && reason.isDisconnection()
@@ -505,15 +496,13 @@ final class JobFinalizer {
                         .isPresent()) {
             return ended.withOutcome(
                     JobState.CANCELLED,
-                    EndMessage.encode(
-                            "Interrupted: the client is away, and is backed up when it is connected again. ("
-                                    + ended.message()
-                                            .replaceFirst("[.;] (Start|Check|Data|run) .*", "")
-                                    + ")",
-                            EndReason.INTERRUPTED));
+                    "Interrupted: the client is away, and is backed up when it is connected again. ("
+                            + ended.message().replaceFirst("[.;] (Start|Check|Data|run) .*", "")
+                            + ")",
+                    EndReason.INTERRUPTED);
         }
         return ended.state() == JobState.FAILED || ended.state() == JobState.CANCELLED
-                ? ended.withOutcome(ended.state(), EndMessage.encode(ended.message(), reason))
+                ? ended.withOutcome(ended.state(), ended.message(), reason)
                 : ended;
     }
 
@@ -564,6 +553,7 @@ final class JobFinalizer {
                 ended.pieceHeader(),
                 ended.totals().withBytesStored(sent),
                 ended.message(),
+                ended.reason(),
                 ended.stored());
     }
 
@@ -591,7 +581,8 @@ final class JobFinalizer {
         }
         progressTracker.appendError(
                 ended.job(), AgentReportQuota.TRUNCATION_NOTICE + ": " + ended.message());
-        return ended.withOutcome(ended.state(), AgentReportTruncator.truncateLine(ended.message()));
+        return ended.withOutcome(
+                ended.state(), AgentReportTruncator.truncateLine(ended.message()), ended.reason());
     }
 
     private void acknowledgeToAgent(JobRecord job) {

@@ -28,19 +28,18 @@ import org.slf4j.LoggerFactory;
  */
 public final class LateBackupHolds {
     private static final Logger LOG = LoggerFactory.getLogger(LateBackupHolds.class);
-    private static final String NAME_PREFIX = "late ";
 
     private LateBackupHolds() {}
 
     /** The late backups that nobody has released, of all clients. */
     public static List<LateBackup> unreleased(ClusterState state) {
-        return unreleased(state, notes(state, NAME_PREFIX), findAll(state));
+        return unreleased(state, notes(state, ""), findAll(state));
     }
 
     /** A client's late backups that nobody has released, newest first. */
     public static List<LateBackup> unreleased(ClusterState state, UUID client) {
         return unreleased(
-                state, notes(state, NAME_PREFIX + client), LateBackup.find(state, client).toList());
+                state, notes(state, client.toString()), LateBackup.find(state, client).toList());
     }
 
     /** A release counts at once, although the hold stays for the time in which it can be undone. */
@@ -71,7 +70,7 @@ public final class LateBackupHolds {
 
     /** Deletes the notes that are needless, and holds and notes what is new. Pure. */
     static List<StateCommand> plan(ClusterState state) {
-        List<LateBackup> noted = notes(state, NAME_PREFIX);
+        List<LateBackup> noted = notes(state, "");
         List<LateBackup> found = findAll(state);
         Set<UUID> holds = noted.isEmpty() ? Set.of() : holdIds(state);
         List<StateCommand> commands = new ArrayList<>();
@@ -119,18 +118,17 @@ public final class LateBackupHolds {
     }
 
     private static List<LateBackup> notes(ClusterState state, String prefix) {
-        return state.resources(Resource.Type.OWNER_NOTE, prefix).stream()
+        return state.resources(Resource.Type.LATE_BACKUP, prefix).stream()
                 .map(stored -> fromNote(stored.resource().info()))
                 .toList();
     }
 
-    /** Nodes of 0.4 know this type of resource, and delete a note with the client that its name has second. */
     private static Resource toNote(LateBackup late) {
-        String name = NAME_PREFIX + late.client() + " " + late.piece();
+        String name = late.client() + " " + late.piece();
         return StateResources.plain(
-                StateQueries.idOf(name),
+                StateQueries.idOf("late " + name),
                 name,
-                Resource.Type.OWNER_NOTE,
+                Resource.Type.LATE_BACKUP,
                 Map.of(
                         "piece", late.piece().toString(),
                         "client", late.client().toString(),

@@ -17,14 +17,12 @@ import java.util.stream.Stream;
 
 /**
  * The marks on one client's backups. Encrypted files stay in later backups without changing again, so a mark applies up to the next
- * one. They are kept in an {@code OWNER_NOTE}, because a node of 0.2 stops at a resource type that it does not know. Pure.
+ * one. Pure.
  *
  * @param entries oldest first
  * @param version the stored resource's version
  */
 public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, long version) {
-    private static final String NAME_PREFIX = "marks ";
-
     /** Bounds what a compromised agent can add to the cluster state. */
     private static final int MAX_SUSPECTS = 20;
 
@@ -52,27 +50,25 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
     }
 
     public static BackupMarks of(ClusterState state, UUID client) {
-        return state.resource(Resource.Type.OWNER_NOTE, NAME_PREFIX + client)
+        return state.resource(Resource.Type.BACKUP_MARKS, client.toString())
                 .map(BackupMarks::parse)
                 .orElseGet(() -> new BackupMarks(client, List.of(), StateCommand.MUST_NOT_EXIST));
     }
 
     /** Returns the marks of each client that has any. */
     public static Stream<BackupMarks> all(ClusterState state) {
-        return state.resources(Resource.Type.OWNER_NOTE, NAME_PREFIX).stream()
-                .map(BackupMarks::parse);
+        return state.resources(Resource.Type.BACKUP_MARKS).stream().map(BackupMarks::parse);
     }
 
-    private static BackupMarks parse(VersionedResource note) {
+    private static BackupMarks parse(VersionedResource stored) {
         return new BackupMarks(
-                UUID.fromString(note.resource().name().substring(NAME_PREFIX.length())),
-                note.resource().info().entrySet().stream().map(MarkedBackup::parse).toList(),
-                note.version());
+                stored.resource().recordedClient(),
+                stored.resource().info().entrySet().stream().map(MarkedBackup::parse).toList(),
+                stored.version());
     }
 
     /** Returns the command that stores these marks. It is refused if they have changed since they were read. */
     public StateCommand toCommand() {
-        String name = NAME_PREFIX + client;
         Map<String, String> info =
                 entries.stream()
                         .collect(
@@ -80,7 +76,11 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
                                         entry -> entry.piece().toString(),
                                         MarkedBackup::serialize));
         return new StateCommand.PutResource(
-                StateResources.plain(StateQueries.idOf(name), name, Resource.Type.OWNER_NOTE, info),
+                StateResources.plain(
+                        StateQueries.idOf("marks " + client),
+                        client.toString(),
+                        Resource.Type.BACKUP_MARKS,
+                        info),
                 version);
     }
 

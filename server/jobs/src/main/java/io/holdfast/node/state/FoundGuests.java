@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 
 /**
  * The guests that a client's {@link SourcePattern} has found, and what has become of each. Whoever needs a client's sources one
- * by one, without asking its agent, gets them from {@link #expand}. They are kept in an {@code OWNER_NOTE}. Pure.
+ * by one, without asking its agent, gets them from {@link #expand}. Pure.
  *
  * @param statesByName also of guests that the pattern now leaves out
  * @param version the stored resource's version
@@ -33,7 +33,6 @@ public record FoundGuests(
         SourcePattern pattern,
         SortedMap<String, GuestState> statesByName,
         long version) {
-    private static final String NAME_PREFIX = "guests ";
     private static final int MAX_NAMED_IN_MESSAGE = 5;
 
     public FoundGuests {
@@ -47,24 +46,24 @@ public record FoundGuests(
 
     public static FoundGuests of(ClusterState state, Client client, SourcePattern pattern) {
         NavigableMap<String, GuestState> states = new TreeMap<>();
-        backupsThatTheNoteMayLack(state, client)
+        backupsThatMayBeUnrecorded(state, client)
                 .flatMap(job -> BackupFacts.of(job.row().orElseThrow()).sources().stream())
                 .flatMap(source -> pattern.nameIn(source).stream())
                 .forEach(name -> states.put(name, GuestState.PRESENT));
-        Optional<VersionedResource> note =
-                state.resource(Resource.Type.OWNER_NOTE, NAME_PREFIX + client.id());
-        note.map(found -> found.resource().info())
+        Optional<VersionedResource> stored =
+                state.resource(Resource.Type.FOUND_GUESTS, client.id().toString());
+        stored.map(found -> found.resource().info())
                 .orElse(Map.of())
                 .forEach((name, word) -> states.put(name, GuestState.valueOf(word)));
         return new FoundGuests(
                 client,
                 pattern,
                 states,
-                note.map(VersionedResource::version).orElse(StateCommand.MUST_NOT_EXIST));
+                stored.map(VersionedResource::version).orElse(StateCommand.MUST_NOT_EXIST));
     }
 
     /** The newest backup may be from before the client had a pattern. Others are recovered, from a returned site or a bare store. */
-    private static Stream<JobRecord> backupsThatTheNoteMayLack(ClusterState state, Client client) {
+    private static Stream<JobRecord> backupsThatMayBeUnrecorded(ClusterState state, Client client) {
         List<JobRecord> backups =
                 state.jobsOf(client.id()).stream()
                         .filter(job -> job.isLiveBackup() && !job.isExpired())
@@ -133,18 +132,20 @@ public record FoundGuests(
 
     /** Whether the cluster state has exactly this value. */
     public boolean isStoredIn(ClusterState state) {
-        return state.resource(Resource.Type.OWNER_NOTE, NAME_PREFIX + client.id())
-                .map(note -> note.resource().info())
+        return state.resource(Resource.Type.FOUND_GUESTS, client.id().toString())
+                .map(stored -> stored.resource().info())
                 .orElse(Map.of())
                 .equals(fields());
     }
 
     /** Returns the command that stores this value. It is refused if the stored one has changed since it was read. */
     public StateCommand toCommand() {
-        String name = NAME_PREFIX + client.id();
         return new StateCommand.PutResource(
                 StateResources.plain(
-                        StateQueries.idOf(name), name, Resource.Type.OWNER_NOTE, fields()),
+                        StateQueries.idOf("guests " + client.id()),
+                        client.id().toString(),
+                        Resource.Type.FOUND_GUESTS,
+                        fields()),
                 version);
     }
 

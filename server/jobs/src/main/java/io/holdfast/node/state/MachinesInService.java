@@ -3,7 +3,6 @@ package io.holdfast.node.state;
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
-import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
@@ -28,8 +27,7 @@ import java.util.stream.Stream;
  * original one is in service until a change says otherwise. Pure.
  *
  * <p>A backup is <i>unconfirmed</i> for a source if its machine was not in service when it began. This is derived and not stored with the
- * backup, because a site that is cut off goes on backing up a machine that has been replaced. The changes are kept in an {@code
- * OWNER_NOTE}, which older nodes know.
+ * backup, because a site that is cut off goes on backing up a machine that has been replaced.
  *
  * @param changes oldest first
  * @param replicated the sources that their application replicates, so that the active site's machine always has their data
@@ -37,11 +35,9 @@ import java.util.stream.Stream;
  */
 public record MachinesInService(
         UUID client, List<MachinesInService.Change> changes, Set<String> replicated, long version) {
-    public static final String NAME_PREFIX = "machines ";
-
     private static final String REPLICATED_KEY = "replicated";
 
-    /** The field of the note with the changes, one per line. */
+    /** The resource's field with the changes, one per line. */
     public static final String CHANGES_KEY = "changes";
 
     /**
@@ -68,14 +64,21 @@ public record MachinesInService(
     }
 
     public static MachinesInService of(ClusterState state, UUID client) {
-        Optional<VersionedResource> note =
-                state.resource(Resource.Type.OWNER_NOTE, NAME_PREFIX + client);
-        Map<String, String> info = note.map(found -> found.resource().info()).orElse(Map.of());
+        return state.resource(Resource.Type.MACHINES_IN_SERVICE, client.toString())
+                .map(stored -> of(stored.resource(), stored.version()))
+                .orElseGet(() ->
+                        new MachinesInService(
+                                client, List.of(), Set.of(), StateCommand.MUST_NOT_EXIST));
+    }
+
+    /** Reads the result of {@link #toResource}. */
+    public static MachinesInService of(Resource resource, long version) {
+        Map<String, String> info = resource.info();
         return new MachinesInService(
-                client,
+                resource.recordedClient(),
                 info.getOrDefault(CHANGES_KEY, "").lines().map(Change::parse).toList(),
                 info.getOrDefault(REPLICATED_KEY, "").lines().collect(Collectors.toSet()),
-                note.map(VersionedResource::version).orElse(StateCommand.MUST_NOT_EXIST));
+                version);
     }
 
     /** The machine that a client's name refers to while a site is active. */
@@ -85,16 +88,21 @@ public record MachinesInService(
 
     /** Returns the command that stores this value. It is refused if the stored one has changed since it was read. */
     public StateCommand toCommand() {
-        String name = NAME_PREFIX + client;
+        return new StateCommand.PutResource(toResource(), version);
+    }
+
+    public Resource toResource() {
         Map<String, String> info =
                 Map.of(
                         CHANGES_KEY,
                         changes.stream().map(Change::serialize).collect(Collectors.joining("\n")),
                         REPLICATED_KEY,
                         String.join("\n", replicated));
-        return new StateCommand.PutResource(
-                StateResources.plain(StateQueries.idOf(name), name, Resource.Type.OWNER_NOTE, info),
-                version);
+        return StateResources.plain(
+                StateQueries.idOf("machines " + client),
+                client.toString(),
+                Resource.Type.MACHINES_IN_SERVICE,
+                info);
     }
 
     /** The machine that was in service for a source at a time. */

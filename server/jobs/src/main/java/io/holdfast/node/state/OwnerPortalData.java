@@ -239,10 +239,15 @@ public final class OwnerPortalData {
                 .toList();
     }
 
-    /** The ids of the notes whose account or client is gone. */
+    /** The ids of the notes and client records whose account or client is gone. */
     public static List<UUID> orphanedNotes(ClusterState state) {
-        return StateResources.all(state, Resource.Type.OWNER_NOTE)
-                .filter(note -> state.resource(subjectId(note)).isEmpty())
+        return Stream.concat(
+                        StateResources.all(state, Resource.Type.OWNER_NOTE)
+                                .filter(note -> state.resource(subjectId(note)).isEmpty()),
+                        Stream.of(Resource.Type.values())
+                                .filter(Resource.Type::isClientRecord)
+                                .flatMap(type -> StateResources.all(state, type))
+                                .filter(kept -> state.resource(kept.recordedClient()).isEmpty()))
                 .map(Resource::id)
                 .toList();
     }

@@ -131,7 +131,7 @@ class LateBackupTest {
 
         dr.expire(dr.job(stranded.id()));
         placeHolds();
-        assertThat(dr.state().resources(Resource.Type.OWNER_NOTE, "late ")).isEmpty();
+        assertThat(dr.state().resources(Resource.Type.LATE_BACKUP)).isEmpty();
     }
 
     @Test

@@ -28,6 +28,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.CronSchedule;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.GroupResource;
@@ -406,6 +407,10 @@ public final class TestCluster {
     }
 
     public JobRecord end(JobRecord job, JobState end, String message) {
+        return end(job, end, message, EndReason.OTHER);
+    }
+
+    public JobRecord end(JobRecord job, JobState end, String message, EndReason reason) {
         apply(
                 new StateCommand.JobEnded(
                         job.id(),
@@ -414,6 +419,7 @@ public final class TestCluster {
                         Optional.empty(),
                         JobTotals.NONE,
                         message,
+                        reason,
                         Optional.empty()));
         return job(job.id());
     }
