@@ -45,7 +45,7 @@ public record RestorePointService(
                         new ClusterHistory(
                                 current.state(),
                                 client.id(),
-                                backups,
+                                backups::stream,
                                 pieces::ls,
                                 () -> walStatus.apply(client)),
                         wish,

@@ -25,23 +25,20 @@ import java.util.stream.Stream;
 /**
  * A client's past as a node knows it.
  *
- * @param listed the client's backups, in any order
+ * @param listed the client's backups, newest first
  * @param ls asks an agent for the names in a backup
  */
 public record ClusterHistory(
         ClusterState state,
         UUID client,
-        List<StoredBackup> listed,
+        Supplier<Stream<StoredBackup>> listed,
         Function<Requests.Listing, List<EntryView>> ls,
         Supplier<List<ClientView.Wal>> walStatus)
         implements BackupHistory {
-    public ClusterHistory {
-        listed = listed.stream().sorted(StoredBackup.NEWEST_FIRST).toList();
-    }
 
     @Override
     public Stream<StoredBackup> backups() {
-        return listed.stream();
+        return listed.get();
     }
 
     @Override

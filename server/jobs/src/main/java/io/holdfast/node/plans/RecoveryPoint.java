@@ -11,8 +11,11 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.WalSource;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The backup from which one source is recovered, as the resolver has chosen it. Pure.
@@ -47,12 +50,22 @@ record RecoveryPoint(String source, CatalogRecord backup, Optional<Instant> unti
                 .map(row -> new RecoveryPoint(source, row, until));
     }
 
-    static List<StoredBackup> describe(ClusterState state, List<CatalogRecord> backups) {
-        return backups.stream()
-                .map(row ->
-                        new StoredBackup(
-                                row.piece(), row.sizeBytes(), BackupFactsReader.of(state, row)))
-                .toList();
+    /** Sorts the backups, and reads their facts only as far as the resolver looks. */
+    static Supplier<Stream<StoredBackup>> describe(
+            ClusterState state, List<CatalogRecord> backups) {
+        List<CatalogRecord> sorted =
+                backups.stream()
+                        .sorted(
+                                Comparator.comparingLong(CatalogRecord::backupTimeMicros)
+                                        .reversed())
+                        .toList();
+        return () ->
+                sorted.stream()
+                        .map(row ->
+                                new StoredBackup(
+                                        row.piece(),
+                                        row.sizeBytes(),
+                                        BackupFactsReader.of(state, row)));
     }
 
     /** Whether the source is missing from the backup, or has shrunk. */
