@@ -23,9 +23,11 @@ final class SimDisks {
         if (!failing || !writes || random.nextInt(6) != 0) {
             return false;
         }
-        if (effect instanceof SiteEffect.PersistPromise && random.nextBoolean()) {
-            // The candidate is written before the epoch, and replaces that of the last promise.
-            m.diskPromisedTo = "";
+        if (effect instanceof SiteEffect.PersistPromise promise
+                && random.nextBoolean()
+                && promise.epoch().equals(m.diskPromise)) {
+            // The candidate is written first, and counts only for the epoch that is on disk.
+            m.diskPromisedTo = promise.candidate();
         }
         world.counts.failedEffects++;
         world.trace(m, "fails to %s", effect);

@@ -148,6 +148,14 @@ class SimulationTest {
         assertThat(struck).isGreaterThan(5);
     }
 
+    /** The node that works at a switchover fails to save a higher promise, and must go on with the one that it has. */
+    @ParameterizedTest
+    @CsvSource({"P2_SMALL, 1016099", "P2, 1056169"})
+    void aFailedPromiseEndsNoSwitchover(SimProfile profile, long seed) {
+        assertThat(Simulation.run(seed, profile, EnabledProtocolRules.ALL).failedEffects)
+                .isPositive();
+    }
+
     @Test
     void goingOnAfterAFailedEffectGrantsAnUnsavedPromise() {
         var rules = new EnabledProtocolRules(EnumSet.of(ProtocolRule.STOP_AT_FAILED_EFFECT));

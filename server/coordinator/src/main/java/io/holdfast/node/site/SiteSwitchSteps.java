@@ -132,10 +132,12 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
             if (!Files.exists(file)) {
                 return "";
             }
-            String[] parts = Files.readString(file).strip().split(" ", 2);
-            return parts.length == 2 && parts[0].equals(epochGuard.max().toString())
-                    ? parts[1]
-                    : "";
+            String epoch = epochGuard.max() + " ";
+            return Files.readAllLines(file).stream()
+                    .filter(line -> line.startsWith(epoch))
+                    .map(line -> line.substring(epoch.length()))
+                    .findFirst()
+                    .orElse("");
         } catch (IOException e) {
             LOG.warn(
                     "Cannot read which candidate holds the promise; it will not be granted again",
@@ -144,13 +146,14 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         }
     }
 
-    /** Durably writes the candidate first, then the promise. */
+    /** Durably writes the candidate first, then the promise. The standing promise keeps its candidate, in case the second write fails. */
     @Override
     public void persistPromise(Epoch epoch, String candidate)
             throws IOException, StaleEpochException {
+        Epoch standing = epochGuard.max();
+        String candidates = "%s %s\n%s %s\n".formatted(epoch, candidate, standing, promisedTo());
         DurableFile.write(
-                folder.resolve("promised-to"),
-                (epoch + " " + candidate + "\n").getBytes(StandardCharsets.UTF_8));
+                folder.resolve("promised-to"), candidates.getBytes(StandardCharsets.UTF_8));
         epochGuard.promise(epoch);
         ackSender.closeGateBelow(epoch);
     }

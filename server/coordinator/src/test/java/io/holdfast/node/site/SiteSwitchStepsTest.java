@@ -133,6 +133,19 @@ class SiteSwitchStepsTest {
     }
 
     /** The coordinator of the next failover must not find an empty log where a whole one was left. */
+    /** An interrupted switchover goes on only if its node still knows that it holds the promise. */
+    @Test
+    void aPromiseThatCannotBeSavedLeavesTheStandingOne() throws Exception {
+        actions.persistPromise(SECOND, "d1");
+        Files.delete(guard.file());
+        Files.createDirectories(guard.file().resolve("in the way"));
+
+        assertThatThrownBy(() -> actions.persistPromise(new Epoch(3, Site.DR), "d2"))
+                .isInstanceOf(IOException.class);
+
+        assertThat(actions.promisedTo()).isEqualTo("d1");
+    }
+
     @Test
     void aMemberThatWaitsForItsSeedShowsTheLineageBefore() throws Exception {
         seedFirst();
