@@ -7,6 +7,7 @@ import io.holdfast.common.Uuids;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.UndoApi;
+import io.holdfast.node.grouprestore.GroupRestoreRecord;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.UndoPlanner;
 import io.holdfast.node.plans.RunStore;
@@ -127,6 +128,9 @@ public record UndoService(JobService jobs, PieceService pieces) implements UndoA
         UUID undone =
                 matchingId(copies.getFirst(), Letters.lower(request.id().strip())).orElseThrow();
         if (UndoPlanner.isRunning(queries.state(), undone)
+                || GroupRestoreRecord.find(queries.state(), undone)
+                        .filter(group -> !group.state().hasEnded())
+                        .isPresent()
                 || RunStore.find(queries.state(), undone)
                         .filter(run -> !run.run().state().hasEnded())
                         .isPresent()) {

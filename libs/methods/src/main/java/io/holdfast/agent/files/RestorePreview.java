@@ -47,7 +47,7 @@ public final class RestorePreview {
                     public void create(byte[] path, boolean isFolder) {}
 
                     @Override
-                    public void touch(byte[] folder) {}
+                    public void touch(byte[] path) {}
                 };
 
         /** A file would be replaced or removed, or a folder would be removed or get other attributes. */
@@ -55,8 +55,8 @@ public final class RestorePreview {
 
         void create(byte[] path, boolean isFolder) throws IOException;
 
-        /** A folder would only get another time. */
-        void touch(byte[] folder);
+        /** A folder would only get another time, or a file may gain or lose another name. */
+        void touch(byte[] path);
     }
 
     /**
@@ -356,6 +356,11 @@ public final class RestorePreview {
                         firstNames,
                         ownerMapper,
                         OverwriteCheck.Comparison.of(comparer, sync, ownerMapper))) {
+            FileScanner.Stat stays =
+                    sync == null ? null : OverwriteCheck.statOrNull(targetFolders, at.bytes());
+            if (stays != null && (stays.links() > 1 || entry.hardlink() != 0)) {
+                changes.touch(at.bytes());
+            }
             kept++;
             monitor.countUnchanged();
             return;

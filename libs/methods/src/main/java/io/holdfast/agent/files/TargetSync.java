@@ -435,15 +435,16 @@ final class TargetSync implements AutoCloseable {
 
     /** Extends a comparison of content by the index, by the survey's result and, for an exact restore, by the attributes. */
     OverwriteCheck.Comparison comparison(OverwriteCheck.Comparison content, OwnerMapper owners) {
+        boolean isExact = options.mode() != Mode.ADD || options.undoes().isPresent();
         return (entry, folderFd, at, stat) ->
                 (files.index().matches(at.bytes(), stat, entry)
                                 || (spec.overwrite() == Overwrite.CHANGED
                                         && files.saved().isKept(at.bytes()))
-                                || ((options.mode() == Mode.ADD
+                                || ((!isExact
                                                 || OverwriteCheck.hasAttributes(
                                                         entry, folderFd, at.name(), stat, owners))
                                         && content.isSame(entry, folderFd, at, stat)))
-                        && (options.mode() == Mode.ADD || claimInode(stat));
+                        && (!isExact || claimInode(stat));
     }
 
     /** False if an earlier name keeps this file. Names that the backup links to an earlier one are never compared. */

@@ -100,7 +100,7 @@ class UndoableRestoreTest {
     }
 
     private Done undo(Done done) throws Throwable {
-        return restore(done.copy(), ":overwrite,numeric-owners");
+        return restore(done.copy(), ":overwrite:changed,numeric-owners");
     }
 
     private Done restore(Backup backup, String params, Undo step) throws Throwable {
@@ -197,7 +197,7 @@ class UndoableRestoreTest {
         assertThat(done.copy().files()).isEqualTo(2);
         write(target, "new/upload", "later");
         write(target, "a/one", "later too");
-        assertThat(restore(done.copy(), ":overwrite,dry-run").outcome().getState())
+        assertThat(restore(done.copy(), ":overwrite:changed,dry-run").outcome().getState())
                 .isEqualTo(Outcome.State.COMPLETED);
         assertThat(log).contains("two: would be replaced", "new/three: would be removed");
         undo(done);
@@ -259,22 +259,24 @@ class UndoableRestoreTest {
         assertThat(target.resolve("a/one")).exists();
     }
 
-    @Test
-    void everyRestoreAndEveryUndoCanBeUndone() throws Throwable {
+    /** Only an exact restore sees all names of a file, so only its undo can link them again. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void everyRestoreAndEveryUndoCanBeUndone(boolean isExact) throws Throwable {
         Random random = new Random(95);
         restore(backUp(), EXACT);
-        for (int round = 0; round < 20; round++) {
+        for (int round = 0; round < 12; round++) {
             for (int change = 0; change < 5; change++) {
-                change(source, random);
-                change(target, random);
+                change(source, random, isExact);
+                change(target, random, isExact);
             }
             write(target, "two", "round " + round);
             var before = TreeDigest.of(target);
             String params =
-                    List.of(EXACT, ":overwrite,delete", ":overwrite:changed", ":overwrite")
-                            .get(round % 4);
+                    (round % 2 == 0 ? ":overwrite:changed" : ":overwrite")
+                            + (isExact ? ",delete" : "");
             Done done = restore(backUp(), params);
-            if (params.contains("delete")) {
+            if (isExact) {
                 assertExact(done);
             }
             var after = TreeDigest.of(target);
@@ -290,7 +292,7 @@ class UndoableRestoreTest {
         }
     }
 
-    private static void change(Path root, Random random) throws IOException {
+    private static void change(Path root, Random random, boolean mayLink) throws IOException {
         Path folder = root.resolve("d" + random.nextInt(3));
         if (!Files.isDirectory(folder) || random.nextInt(8) == 0) {
             TreeRemoval.remove(folder);
@@ -303,7 +305,8 @@ class UndoableRestoreTest {
         Path file = folder.resolve("f" + random.nextInt(4));
         Path other = folder.resolve("f" + random.nextInt(4));
         TreeRemoval.remove(file);
-        switch (random.nextInt(7)) {
+        switch (random.nextInt(mayLink ? 8 : 7)) {
+            case 7 -> Files.createLink(file, root.resolve("a/one"));
             case 0 -> Files.createSymbolicLink(file, Path.of("to" + random.nextInt(9)));
             case 1 -> write(file, "below", "text");
             case 2 -> Files.createDirectory(file);
