@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * The methods {@code mariadb://DATABASE} and {@code mysql://DATABASE}: an SQL dump of one database and, for MariaDB, its
@@ -118,6 +119,16 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         return stored -> {
             stored.requireTrusted(RestoreUndoLog.UNTRUSTED_DUMP_MESSAGE);
             MariaDbClientRunner server = server(output);
+            for (UUID killed : stored.killedRestores(home, output)) {
+                server.sql(
+                        stored.monitor(),
+                        "DROP DATABASE IF EXISTS " + RestoreUndoLog.temporaryName("new", killed));
+                server.sql(
+                        stored.monitor(),
+                        "DROP USER IF EXISTS "
+                                + server.asUser(RestoreUndoLog.temporaryName("guest", killed))
+                                        .tempAccount());
+            }
             SharedServerGuard.requireNoOtherDatabases(stored, output, server::userDatabases);
             try (RestoreUndoLog restore = new RestoreUndoLog(stored)) {
                 return new MariaDbRestore(server, output, stored, restore).run(until);

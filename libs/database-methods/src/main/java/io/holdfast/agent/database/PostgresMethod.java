@@ -13,6 +13,7 @@ import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
@@ -56,7 +57,18 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         }
         return stored -> {
             stored.requireTrusted(RestoreUndoLog.UNTRUSTED_DUMP_MESSAGE);
-            return load(DatabaseConnectionConfig.of(home, name(), output), output, stored);
+            DatabaseConnectionConfig server = DatabaseConnectionConfig.of(home, name(), output);
+            for (UUID killed : stored.killedRestores(home, output)) {
+                PgClientRunner postgres =
+                        PgClientRunner.connect(
+                                server, stored.monitor(), PgClientRunner.MAINTENANCE_DATABASES);
+                PgDatabaseAdmin staging =
+                        new PgDatabaseAdmin(postgres, RestoreUndoLog.temporaryName("new", killed));
+                if (staging.exists(stored.monitor())) {
+                    staging.discard(stored.monitor());
+                }
+            }
+            return load(server, output, stored);
         };
     }
 

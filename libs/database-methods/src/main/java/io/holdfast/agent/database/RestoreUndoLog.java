@@ -8,6 +8,7 @@ import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
+import java.util.UUID;
 
 /** The undo log of one database restore. Closing an unfinished restore runs the undo actions in reverse order. */
 final class RestoreUndoLog implements AutoCloseable {
@@ -74,7 +75,11 @@ final class RestoreUndoLog implements AutoCloseable {
 
     /** Returns a name unique to this job, within MySQL's limit of 32 characters for user names. */
     String temporaryName(String role) {
-        return "holdfast_" + role + "_" + dump.job().toString().substring(24);
+        return temporaryName(role, dump.job());
+    }
+
+    static String temporaryName(String role, UUID job) {
+        return "holdfast_" + role + "_" + job.toString().substring(24);
     }
 
     /** Returns a monitor with the same log and idle timeout that is never cancelled. */

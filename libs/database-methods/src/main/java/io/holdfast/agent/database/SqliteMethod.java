@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -82,7 +83,14 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                         "There is no folder %s; nothing was restored. Create it first"
                                 .formatted(file.getParent()));
             }
-            return load(locate(file), stored);
+            Place place = locate(file);
+            for (UUID killed : stored.killedRestores(home, output)) {
+                removeFresh(
+                        place,
+                        file.resolveSibling(RestoreUndoLog.temporaryName("new", killed)).toString(),
+                        stored.monitor());
+            }
+            return load(place, stored);
         };
     }
 
@@ -208,16 +216,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         try (RestoreUndoLog undoLog = new RestoreUndoLog(stored)) {
             Path folder = Objects.requireNonNull(place.file().getParent());
             String fresh = folder.resolve(undoLog.temporaryName("new")).toString();
-            undoLog.onClose(
-                    fresh,
-                    uncancellable ->
-                            place.run(
-                                    uncancellable,
-                                    "rm",
-                                    "-f",
-                                    fresh,
-                                    fresh + WAL_SUFFIX,
-                                    fresh + "-shm"));
+            undoLog.onClose(fresh, uncancellable -> removeFresh(place, fresh, uncancellable));
             for (String suffix : List.of("", WAL_SUFFIX)) {
                 if (stored.names().contains(DATABASE_STREAM + suffix)) {
                     place.run(monitor, "install", "-m", "600", "/dev/null", fresh + suffix);
@@ -251,6 +250,11 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
             }
             return RestoreUndoLog.outcomeMessage(stored, exists, what);
         }
+    }
+
+    private static void removeFresh(Place place, String fresh, JobMonitor monitor)
+            throws IOException {
+        place.run(monitor, "rm", "-f", fresh, fresh + WAL_SUFFIX, fresh + "-shm");
     }
 
     private static void replace(

@@ -39,6 +39,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A dump as a {@link DumpWriter} has stored it in a piece. The piece is untrusted: names are bounded here, and a stream fails if
@@ -71,6 +72,7 @@ public final class StoredDump {
     private final Set<String> openedNames = ConcurrentHashMap.newKeySet();
     private boolean refusedAsUntrusted;
     private boolean needsNoTrust;
+    private @Nullable RestoreMarker marker;
     private ByteString screen = ByteString.EMPTY;
 
     private StoredDump(
@@ -161,7 +163,7 @@ public final class StoredDump {
                 Optional<String> trustHint = dump.trustHint(restore.output());
                 String done;
                 try {
-                    done = loader.loadFrom(dump);
+                    done = dump.loadWith(loader);
                 } catch (JobFailed e) {
                     if (e.reason() == EndReason.UNSAVED) {
                         return UndoFolder.unsaved();
@@ -194,6 +196,40 @@ public final class StoredDump {
                         .setFilesTotal(monitor.files());
             }
         };
+    }
+
+    private String loadWith(StreamMethod.Loader loader) throws IOException {
+        boolean isComplete = false;
+        try {
+            String done = loader.loadFrom(this);
+            isComplete = true;
+            return done;
+        } finally {
+            if (marker != null) {
+                marker.remove(isComplete);
+            }
+        }
+    }
+
+    /**
+     * Returns the earlier restores to a target that were killed, whose leftovers the caller removes; none in a dry run. Call it once.
+     *
+     * @param home the agent's folder
+     */
+    public List<UUID> killedRestores(Path home, Identifier output) throws IOException {
+        if (dryRun()) {
+            return List.of();
+        }
+        String target =
+                String.join(
+                        " ",
+                        Source.of(output).orElseThrow().method(),
+                        output.location(),
+                        output.param("server").orElse(""),
+                        output.param("IP").orElse(""));
+        RestoreMarker placed = RestoreMarker.place(home, target, job);
+        marker = placed;
+        return placed.killed();
     }
 
     /** Explains why the dump is untrusted and how to override that; empty if it is trusted. */

@@ -172,6 +172,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         boolean exists = Files.exists(image.path());
         Path path = exists ? image.path().toRealPath() : image.path();
         boolean isDevice = exists && BlockFile.isDevice(path);
+        ImageRestorer.removeLeftovers(stored, home, output, path.resolveSibling(""));
         boolean isRaw = image.format().equals(QemuImage.RAW_FORMAT);
         if (!isRaw && (isDevice || stored.note(INNER_FORMAT_KEY).isPresent())) {
             throw JobFailed.refusal(

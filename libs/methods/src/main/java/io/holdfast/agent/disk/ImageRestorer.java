@@ -6,6 +6,7 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.ImageSize;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.common.DurableFile;
+import io.holdfast.standard.Identifier;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.channels.FileChannel;
@@ -16,6 +17,7 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.UUID;
 
 /** Writes one disk of a backup to a device or an image file. */
 record ImageRestorer(StoredDump stored, String stream) {
@@ -40,7 +42,7 @@ record ImageRestorer(StoredDump stored, String stream) {
                     "The agent cannot write to %s; nothing was restored. Name another folder"
                             .formatted(folder));
         }
-        Files.deleteIfExists(partialFile(stored, folder)); // left by this job before a restart
+
         FreeSpaceCheck.require(folder, dataBytes(stored, streams) - freedBytes, stored.monitor());
     }
 
@@ -59,8 +61,16 @@ record ImageRestorer(StoredDump stored, String stream) {
         }
     }
 
-    private static Path partialFile(StoredDump stored, Path folder) {
-        return folder.resolve(".holdfast_new_" + stored.job());
+    private static Path partialFile(UUID job, Path folder) {
+        return folder.resolve(".holdfast_new_" + job);
+    }
+
+    /** Deletes the partial images that killed restores to this target have left in a folder. */
+    static void removeLeftovers(StoredDump stored, Path home, Identifier output, Path folder)
+            throws IOException {
+        for (UUID killed : stored.killedRestores(home, output)) {
+            Files.deleteIfExists(partialFile(killed, folder));
+        }
     }
 
     /** A device is overwritten in place, so all that can be checked is checked first. */
@@ -113,7 +123,7 @@ record ImageRestorer(StoredDump stored, String stream) {
     }
 
     private void replace(Path path, Step write, Step beforeRename) throws IOException {
-        Path partial = partialFile(stored, path.resolveSibling(""));
+        Path partial = partialFile(stored.job(), path.resolveSibling(""));
         Files.createFile(
                 partial,
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));

@@ -176,6 +176,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
                                             .filter(Files::isDirectory)
                                             .findFirst())
                             .orElse(host.imageFolder());
+            ImageRestorer.removeLeftovers(stored, home, output, folder);
             GuestRestore restore = new GuestRestore(host, home, stored, name, folder, warm);
             return output.has(RestoreFlags.WARM) ? restore.follow() : restore.run(output);
         }
