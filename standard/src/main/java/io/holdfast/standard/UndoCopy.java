@@ -27,13 +27,14 @@ public record UndoCopy(UUID restore, UUID undoId) {
 
     /** Empty for any other backup. */
     public static Optional<UndoCopy> of(CatalogRecord backup) {
-        return Optional.of(backup)
-                .filter(UndoCopy::is)
-                .map(CatalogRecord::optional)
-                .map(fields ->
-                        new UndoCopy(
-                                UUID.fromString(fields.get(RESTORE_FIELD)),
-                                UUID.fromString(fields.get(ID_FIELD))));
+        return is(backup) ? Optional.of(of(backup.optional())) : Optional.empty();
+    }
+
+    /** Reads the optional fields of a backup that is an undo copy. */
+    public static UndoCopy of(Map<String, String> fields) {
+        return new UndoCopy(
+                UUID.fromString(fields.getOrDefault(RESTORE_FIELD, "")),
+                UUID.fromString(fields.getOrDefault(ID_FIELD, "")));
     }
 
     public static boolean is(CatalogRecord backup) {

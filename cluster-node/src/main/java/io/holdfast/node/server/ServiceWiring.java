@@ -13,6 +13,7 @@ import io.holdfast.node.health.MethodHealthChecks;
 import io.holdfast.node.history.HistoryWriter;
 import io.holdfast.node.jobs.BackupResumer;
 import io.holdfast.node.jobs.LateBackupHolds;
+import io.holdfast.node.jobs.UndoCopier;
 import io.holdfast.node.plans.PlanContext;
 import io.holdfast.node.plans.PlanRunner;
 import io.holdfast.node.plans.WarmFollower;
@@ -244,6 +245,7 @@ final class ServiceWiring {
                 GroupRestorer.factory(
                         stateStore,
                         core.rpcClients,
+                        new UndoCopier(stateStore, jobs.progressTracker, jobs.runner),
                         controller::mayCommand,
                         core.alarms,
                         audit,

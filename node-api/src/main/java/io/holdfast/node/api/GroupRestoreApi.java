@@ -50,6 +50,7 @@ public interface GroupRestoreApi {
      * @param order what the operator has signed, a {@code GroupOrder} of {@code settings.proto} in base64; absent for
      *     a dry run
      * @param keys for each device its client's id, 16 bytes, and then its pads; in base64
+     * @param noUndo whether the devices' present settings are given up
      */
     record GroupPlan(
             UUID id,
@@ -60,7 +61,8 @@ public interface GroupRestoreApi {
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<GroupRule> rules,
             long retrySeconds,
             @Nullable String order,
-            @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> keys) {
+            @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> keys,
+            boolean noUndo) {
         /** How many clients the group may have. */
         public static final int MOST_DEVICES = 10_000;
 

@@ -141,6 +141,8 @@ public final class GroupRestoreCommand extends ApiCommand {
             description = "First line: the passphrase that opens the data key. Default: ask.")
     private @Nullable Path passphraseFile;
 
+    @Mixin private UndoOption undo = new UndoOption();
+
     @Override
     public int run(ClusterClient cluster, CommandOutput output) throws Exception {
         long retrySeconds =
@@ -189,7 +191,8 @@ public final class GroupRestoreCommand extends ApiCommand {
                         rules.stream().map(GroupRule::of).toList(),
                         retrySeconds,
                         order,
-                        dryRun ? List.of() : deviceKeyPads(maker, devices, output));
+                        dryRun ? List.of() : deviceKeyPads(maker, devices, output),
+                        undo.isGivenUp());
         cluster.write(api -> api.prepareGroupRestore(plan)).result().references().stream()
                 .filter(ReferenceBackup::revoked)
                 .forEach(one ->
@@ -205,6 +208,7 @@ public final class GroupRestoreCommand extends ApiCommand {
                                 Counts.of(started.result().size(), "device"),
                                 output.protectionLine(started).strip()));
         return GroupRestoresCommand.printJob(
+                cluster,
                 waiting.shouldWait
                         ? GroupRestoresCommand.await(cluster, id, output)
                         : started.result(),

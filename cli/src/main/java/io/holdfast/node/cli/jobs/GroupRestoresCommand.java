@@ -14,6 +14,7 @@ import io.holdfast.node.cli.support.ConfirmationOptions;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.ShortId;
+import io.holdfast.standard.UndoCopy;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -95,6 +96,7 @@ public final class GroupRestoresCommand extends ApiCommand {
         }
         int exit =
                 printJob(
+                        cluster,
                         shouldWait || cancel
                                 ? await(cluster, id, output)
                                 : cluster.read(api -> api.groupRestore(id)),
@@ -171,7 +173,8 @@ public final class GroupRestoresCommand extends ApiCommand {
      *
      * @param listAll whether to list every device, even in a large group
      */
-    static int printJob(GroupRestore job, boolean listAll, CommandOutput output) {
+    static int printJob(
+            ClusterClient cluster, GroupRestore job, boolean listAll, CommandOutput output) {
         List<GroupDevice> listed =
                 job.devices().stream()
                         .filter(device ->
@@ -208,6 +211,11 @@ public final class GroupRestoresCommand extends ApiCommand {
                         text.append("  as " + reference + ": " + CliFormat.count(count) + "\n"));
         if (listed.size() < job.size()) {
             text.append("Each device: holdfast group restores ").append(job.id()).append('\n');
+        }
+        if (job.state().hasEnded()
+                && !job.dryRun()
+                && JobCommandSupport.isUndoable(cluster, job.id())) {
+            text.append(UndoCopy.hint(job.id())).append('\n');
         }
         if (job.counts().containsKey(DeviceResult.UNCONFIRMED)) {
             text.append(

@@ -89,6 +89,19 @@ class GroupRestorerTest {
         assertThat(fleet.alarms).isNotEmpty();
     }
 
+    @Test
+    void aDeviceWhoseSettingsCannotBeSavedGetsNewOnesOnlyKnowingly() {
+        fleet.house(NORTH);
+        fleet.saveFailure = "the storage is full";
+        assertThat(run(false).devices())
+                .extracting(GroupDevice::result, GroupDevice::message)
+                .containsExactly(tuple(FAILED, "the storage is full"));
+        assertThat(fleet.writes).hasValue(0);
+
+        fleet.noUndo = true;
+        assertThat(run(false).devices()).extracting(GroupDevice::result).containsExactly(RESTORED);
+    }
+
     private void buildFiveThousand() {
         for (int i = 0; i < 5_000; i++) {
             fleet.house(i % 100 == 99 ? "Other Inc. door lock" : i % 2 == 0 ? NORTH : SOUTH)
@@ -458,6 +471,7 @@ class GroupRestorerTest {
                 rules,
                 plan.retrySeconds(),
                 plan.order(),
-                keys);
+                keys,
+                plan.noUndo());
     }
 }

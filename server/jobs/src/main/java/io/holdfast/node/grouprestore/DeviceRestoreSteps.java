@@ -40,6 +40,7 @@ final class DeviceRestoreSteps {
     private final GroupOrder order;
     private final List<LoadedReference> references;
     private final DeviceConnection.Factory connectionFactory;
+    private final GroupRestorer.ActiveSite site;
     private final SecurityAlarmSink alarms;
 
     /** A reference backup, or the reason why this node could not load it. */
@@ -50,7 +51,10 @@ final class DeviceRestoreSteps {
             GroupRestoreRecord job,
             List<LoadedReference> references,
             DeviceConnection.Factory connectionFactory,
+            GroupRestorer.ActiveSite site,
             SecurityAlarmSink alarms) {
+        this.site = site;
+
         this.job = job;
         this.rules = job.rules();
         this.references = List.copyOf(references);
@@ -65,7 +69,7 @@ final class DeviceRestoreSteps {
     }
 
     /** Makes one attempt to restore a device, and returns its new status. */
-    Device attemptRestore(StateQueries queries, Device before) {
+    Device attemptRestore(StateQueries queries, Device before) throws InterruptedException {
         Optional<Client> client =
                 queries.client(before.client())
                         .filter(c -> c.view().isDevice() && !c.view().retired());
@@ -90,7 +94,7 @@ final class DeviceRestoreSteps {
     }
 
     private Device readTagAndRestore(StateQueries queries, ClientResource view, Device device)
-            throws RemoteException {
+            throws RemoteException, InterruptedException {
         Identifier read =
                 queries.toPhysical(identifier(view, "READ", SettingsPieceCodec.READ_LOCATION));
         try (DeviceConnection connection =
@@ -123,7 +127,8 @@ final class DeviceRestoreSteps {
     }
 
     private Device writeIfTagMatches(
-            Device device, boolean tagRecorded, DeviceConnection connection, Identifier write) {
+            Device device, boolean tagRecorded, DeviceConnection connection, Identifier write)
+            throws InterruptedException {
         Optional<TagRule> rule = TagRule.choose(rules, device.tag());
         if (rule.isEmpty()) {
             return device.withResult(DeviceResult.NO_MATCH, "");
@@ -140,6 +145,13 @@ final class DeviceRestoreSteps {
         }
         if (job.terms().dryRun()) {
             return device.withResult(DeviceResult.WOULD_RESTORE, "");
+        }
+        Optional<String> unsaved =
+                job.terms().noUndo()
+                        ? Optional.empty()
+                        : site.saveSettings(device.client(), job.id());
+        if (unsaved.isPresent()) {
+            return device.withResult(DeviceResult.FAILED, unsaved.get());
         }
         GroupKey.Builder key = GroupKey.newBuilder().setOrder(order);
         byte[] pads = Base64.getDecoder().decode(device.pads());

@@ -132,7 +132,8 @@ public final class GroupRestorePlanner {
                                 order == null ? "" : order,
                                 devices.size(),
                                 Micros.of(now),
-                                Micros.of(expiry)),
+                                Micros.of(expiry),
+                                plan.noUndo()),
                         new GroupRestoreRecord.Progress(GroupState.PREPARED, 0, 0));
         return Stream.concat(
                         Stream.of(job.updateCommand(GroupState.PREPARED)),

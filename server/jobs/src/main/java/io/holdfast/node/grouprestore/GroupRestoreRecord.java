@@ -73,7 +73,8 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress pr
             String order,
             int devices,
             long preparedMicros,
-            long lapsesMicros) {
+            long lapsesMicros,
+            boolean noUndo) {
         Terms withoutOrder() {
             return new Terms(
                     referenceGroup,
@@ -87,7 +88,8 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress pr
                     "",
                     devices,
                     preparedMicros,
-                    lapsesMicros);
+                    lapsesMicros,
+                    noUndo);
         }
     }
 

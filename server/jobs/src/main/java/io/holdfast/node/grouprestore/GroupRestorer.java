@@ -13,6 +13,7 @@ import io.holdfast.node.grouprestore.GroupRestoreRecord.Device;
 import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.DeviceConnection;
 import io.holdfast.node.jobs.DeviceSettingsJobRunner;
+import io.holdfast.node.jobs.UndoCopier;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
@@ -87,6 +88,9 @@ public final class GroupRestorer implements Runnable {
 
         /** Reads the frames of a reference backup. */
         SettingsPiece fetchPiece(UUID id) throws RemoteException;
+
+        /** Makes the undo copy of a device's settings. @return why it has failed, if it has */
+        Optional<String> saveSettings(UUID device, UUID groupRestore) throws InterruptedException;
     }
 
     /** A job's retry schedule. */
@@ -109,6 +113,7 @@ public final class GroupRestorer implements Runnable {
     public static Supplier<Runnable> factory(
             RaftClusterStateStore stateStore,
             NodeRpcClients rpcClients,
+            UndoCopier undoCopier,
             BooleanSupplier mayCommand,
             SecurityAlarmSink alarms,
             Audit audit,
@@ -128,6 +133,12 @@ public final class GroupRestorer implements Runnable {
                     @Override
                     public boolean mayCommand() {
                         return mayCommand.getAsBoolean();
+                    }
+
+                    @Override
+                    public Optional<String> saveSettings(UUID device, UUID groupRestore)
+                            throws InterruptedException {
+                        return undoCopier.saveSettings(device, groupRestore);
                     }
 
                     @Override
@@ -235,6 +246,7 @@ public final class GroupRestorer implements Runnable {
                         job,
                         job.terms().references().stream().map(this::loadReference).toList(),
                         connectionFactory,
+                        site,
                         alarms);
         Deque<Integer> due =
                 IntStream.range(0, devices.size())

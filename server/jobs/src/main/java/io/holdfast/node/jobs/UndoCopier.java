@@ -4,9 +4,11 @@ import io.holdfast.agent.proto.v1.CancelRequest;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.EndReason;
+import io.holdfast.standard.UndoCopy;
 import io.holdfast.transport.wire.RemoteException;
 import java.time.Duration;
 import java.util.Optional;
@@ -18,7 +20,7 @@ import java.util.function.Supplier;
  * Makes the undo copy for which a restore has stopped, whoever has ordered that restore. A new leader may repeat each call. Blocks;
  * thread-safe.
  */
-record UndoCopier(
+public record UndoCopier(
         RaftClusterStateStore stateStore, JobProgressTracker progressTracker, JobRunner runner) {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
@@ -71,6 +73,33 @@ record UndoCopier(
                             .build());
         }
         return copy.filter(job -> !job.state().isComplete()).map(job -> notSaved(job.message()));
+    }
+
+    /** Saves a device's settings for a group restore, which has no restore jobs. @return why that has failed, if it has */
+    public Optional<String> saveSettings(UUID device, UUID groupRestore)
+            throws InterruptedException {
+        UndoCopy link =
+                new UndoCopy(UndoPlanner.derivedId(groupRestore, device.toString()), groupRestore);
+        UUID id = UndoPlanner.copyJobId(link.restore());
+        if (stateStore.state().job(id).isEmpty()) {
+            StateQueries queries = stateStore.queries();
+            StateQueries.Client client = queries.client(device.toString());
+            try {
+                stateStore.submit(
+                        UndoPlanner.copyOf(queries, client, client.view().backupRoot(), link), id);
+            } catch (ApiException e) {
+                return Optional.of(notSaved(e.getMessage() + ". " + e.next()).getMessage());
+            }
+            runner.follow(id);
+        }
+        while (isOpen(id)) {
+            Thread.sleep(POLL_INTERVAL);
+        }
+        return stateStore
+                .state()
+                .job(id)
+                .filter(job -> !job.state().isComplete())
+                .map(job -> notSaved(job.message()).getMessage());
     }
 
     private static Outcome notSaved(String why) {

@@ -179,7 +179,7 @@ public final class UndoPlanner {
     }
 
     /** The copy of a source that something other than a restore job is about to replace. */
-    public static StateCommand.JobOpened copyOf(
+    static StateCommand.JobOpened copyOf(
             StateQueries queries, Client client, String source, UndoCopy link) {
         return opening(copy(queries, client, source, link), client);
     }
@@ -261,7 +261,10 @@ public final class UndoPlanner {
                     JobPlanner.restore(
                             copy,
                             client,
-                            target.withOverwrite(Overwrite.ALWAYS)
+                            target.withOverwrite(
+                                            target.writesFiles()
+                                                    ? Overwrite.CHANGED
+                                                    : Overwrite.ALWAYS)
                                     .with(Flag.NUMERIC_OWNERS, target.writesFiles())
                                     .with(Flag.DRY_RUN, dryRun)
                                     .with(Flag.NO_UNDO, noUndo),

@@ -70,6 +70,11 @@ import java.util.stream.Stream;
  * them, and they share a few key pairs, whose ECDH is remembered; each has a pad of its own all the same.
  */
 public final class DeviceFleet implements GroupRestorer.ActiveSite {
+    /** Why no undo copy can be made; null if each can. */
+    public volatile String saveFailure;
+
+    public volatile boolean noUndo;
+
     static final String NORTH = "Acme Corp. climate control model: xyz User info: North";
     static final String SOUTH = "Acme Corp. climate control model: xyz User info: South";
     static final String FACTORY = "as from the factory";
@@ -347,7 +352,8 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
                                         WireCodec.bytes(h.id)
                                                 .concat(maker.pad(h.id, h.pair.open()))
                                                 .toByteArray()))
-                        .toList());
+                        .toList(),
+                noUndo);
     }
 
     /** Writes a plan into the record. */
@@ -417,6 +423,11 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     @Override
     public boolean mayCommand() {
         return commands.getAsBoolean();
+    }
+
+    @Override
+    public Optional<String> saveSettings(UUID device, UUID groupRestore) {
+        return Optional.ofNullable(saveFailure);
     }
 
     @Override
