@@ -13,6 +13,7 @@
       @template.hints(job)
       @if(model.isCopy())<p class="soft">Move what you need out of that folder: after a week it may be deleted.</p>@endif
       <div class="row">@if(!job.state().succeeded())<a class="btn primary" href="/systems/${model.system().id().toString()}/${model.isTest() ? "test" : "restore"}">Fixed, try again</a>@endif
+        @if(model.isUndoable())<form method="post" action="/jobs/${job.id().toString()}/undo">@template.kit.csrf(stay)<button class="btn">Undo …</button></form>@endif
         <a class="btn" href="/">To my data</a></div>
     @endif
   </div>

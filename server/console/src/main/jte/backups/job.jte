@@ -4,6 +4,7 @@
 @import io.holdfast.web.page.PageFormat
 @import io.holdfast.node.console.backups.*
 @import io.holdfast.web.model.JobLabels
+@import io.holdfast.standard.JobKind
 @import io.holdfast.standard.Permission
 @param ConsoleRequest visit
 @param JobPage model
@@ -20,9 +21,10 @@
     @if(model.canBeRestored() && detail != null && model.hasPermission().test(Permission.RESTORE))
       <a class="btn" href="${PageLinks.to("/restore", "client", job.clientName(), "piece", detail.piece())}">@template.kit.i("restore")Restore from it</a>
     @endif
+    @if(!runs && job.jobKind() == JobKind.RESTORE)@template.actions.undo(visit, job.id())@endif
     @if(detail != null && detail.continuedBy() != null)
       <a class="btn primary" href="/jobs/${detail.continuedBy().toString()}">See the job that resumes it</a>
-    @elseif(!runs && model.isBackup() && model.hasPermission().test(Permission.BACK_UP))
+    @elseif(!runs && model.isBackup() && job.jobKind() != JobKind.UNDO_COPY && model.hasPermission().test(Permission.BACK_UP))
       <form method="post" action="${PageLinks.clientPage(job.clientName())}/backup">@template.kit.csrf(visit)<button class="btn primary" name="level" value="${job.level()}">@template.kit.i("play")Back up again</button></form>
     @endif
   </div>

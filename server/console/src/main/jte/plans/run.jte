@@ -11,6 +11,7 @@
   <div id="timeline" data-live="${run.state().hasEnded() ? 0 : 1}">
     <p class="space" role="status">@template.kit.badge(PlanRunPage.tone(run.state()), PlanRunPage.words(run.state()))
       Started @template.kit.time(visit, run.started()) by ${run.by()}.@if(run.state() == PlanRun.State.RUNNING) It continues if you leave this page.@endif</p>
+    @if(run.state().hasEnded() && run.changesClients())<div class="row space">@template.actions.undo(visit, run.id())</div>@endif
     @if(!run.state().hasEnded() && visit.rights().maySomewhere(Permission.RESTORE))
       <form class="row space" method="post" action="${path}">@template.kit.csrf(visit)
         @if(run.state() == PlanRun.State.STOPPED)

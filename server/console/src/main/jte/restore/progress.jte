@@ -20,6 +20,6 @@
       <p>What was written so far stays there. <a href="${model.plan().selection().destinationLink()}">Try again</a></p>
     @endif
     @template.restore.log(visit, model)
-    <div class="row"><a class="btn" href="/jobs/${job.id().toString()}">${model.isRunning() ? "See or cancel the job" : "See the job"}</a><a class="btn quiet" href="/restore">Restore something else</a></div>
+    <div class="row"><a class="btn" href="/jobs/${job.id().toString()}">${model.isRunning() ? "See or cancel the job" : "See the job"}</a>@if(!model.isRunning())@template.actions.undo(visit, job.id())@endif<a class="btn quiet" href="/restore">Restore something else</a></div>
   </div>
 `)

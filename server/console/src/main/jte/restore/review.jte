@@ -22,8 +22,8 @@
           @if(counted.free() >= counted.bytes())<li><span class="good">@template.kit.i("check")</span>There is enough free space<span class="num">${Sizes.of(counted.free())} free</span></li>
           @else<li><span class="warn">@template.kit.i("warn")</span>There may not be enough free space<span class="num">${counted.free() < 0 ? "unknown" : Sizes.of(counted.free()) + " free"}</span></li>@endif
           @if(counted.kept() > 0)<li>@template.kit.i("info")${PageFormat.count(counted.kept(), "file")} left untouched</li>@endif
-          @if(counted.removed() > 0)<li><span class="warn">@template.kit.i("warn")</span>${PageFormat.count(counted.removed())} files and folders would be removed<span class="num">this cannot be undone</span></li>@endif
-          @if(counted.replaced() > 0)<li><span class="warn">@template.kit.i("warn")</span>${PageFormat.count(counted.replaced(), "file")} would be overwritten<span class="num">this cannot be undone</span></li>
+          @if(counted.removed() > 0)<li><span class="warn">@template.kit.i("warn")</span>${PageFormat.count(counted.removed())} files and folders would be removed<span class="num">can be undone for 7 days</span></li>@endif
+          @if(counted.replaced() > 0)<li><span class="warn">@template.kit.i("warn")</span>${PageFormat.count(counted.replaced(), "file")} would be overwritten<span class="num">can be undone for 7 days</span></li>
           @else<li><span class="good">@template.kit.i("check")</span>Nothing is overwritten</li>@endif
           @if(!counted.caution().isEmpty() && job.state() == JobView.State.COMPLETE)<li><span class="warn">@template.kit.i("warn")</span><span>Its agent says: ${counted.caution()}</span></li>@endif
         </ul>

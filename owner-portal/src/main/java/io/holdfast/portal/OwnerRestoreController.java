@@ -12,9 +12,11 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.api.Saved;
+import io.holdfast.node.api.UndoApi;
 import io.holdfast.standard.JobKind;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.UndoCopy;
 import io.holdfast.web.model.ChangesPageModel;
 import io.holdfast.web.model.RestoreJobPageModel;
 import io.holdfast.web.model.RestorePlan;
@@ -115,7 +117,13 @@ public class OwnerRestoreController {
             RestoreJobPageModel jobModel,
             Row row,
             OwnerApi.@Nullable RestoreTest test,
-            OwnerApi.@Nullable Verdict verdict) {
+            OwnerApi.@Nullable Verdict verdict,
+            boolean isUndoable) {
+        /** Whether it takes an earlier restore back, or is the dry run of that. */
+        public boolean isUndo() {
+            return jobModel.plan().selection().piece().facts().isUndoCopy();
+        }
+
         /** Whether it is a restore test, or the dry run of one. */
         public boolean isTest() {
             return folderPrefix(system, jobModel.plan()).equals(OwnerApi.TEST);
@@ -411,7 +419,11 @@ public class OwnerRestoreController {
                 jobModel,
                 request.api().jobCourse(job.id()).job(),
                 null,
-                null);
+                null,
+                !jobModel.isRunning()
+                        && !jobModel.isDryRun()
+                        && jobModel.plan().overwrite().replaces()
+                        && !request.api().undoables(job.id().toString()).isEmpty());
     }
 
     static HttpResponse<?> show(PortalRequest request, JobView job) {
@@ -435,7 +447,8 @@ public class OwnerRestoreController {
                         restore.jobModel(),
                         restore.row(),
                         request.api().restoreTest(job.id()),
-                        verdict));
+                        verdict,
+                        false));
     }
 
     @Post("/jobs/{id}/start")
@@ -448,6 +461,10 @@ public class OwnerRestoreController {
                     "Go back, and look at it.");
         }
         RestorePlan plan = tried.jobModel().plan();
+        if (tried.isUndo()) {
+            return startUndo(
+                    request, UndoCopy.of(plan.selection().piece().optional()).restore(), false);
+        }
         // A copy gets a new folder, so that a resubmitted form does not fail on the existing one.
         return start(
                 request,
@@ -462,6 +479,16 @@ public class OwnerRestoreController {
                                 Overwrite.REFUSE)
                         : tried.jobModel().confirmedPlan(true),
                 false);
+    }
+
+    @Post("/jobs/{id}/undo")
+    HttpResponse<?> dryRunUndo(PortalRequest request, UUID id) {
+        return startUndo(request, id, true);
+    }
+
+    private static HttpResponse<?> startUndo(PortalRequest request, UUID restore, boolean dryRun) {
+        var undo = new UndoApi.UndoStart(restore.toString(), dryRun, false, null, null);
+        return request.redirect("/jobs/" + request.api().startUndo(undo).jobs().getFirst());
     }
 
     @Post("/jobs/{id}/verdict")

@@ -9,6 +9,7 @@ import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.standard.TimeSpan;
 import io.holdfast.standard.UndoCopy;
 import java.time.Duration;
@@ -134,15 +135,10 @@ final class PlanRunPrinter {
 
     /** Like {@link #format}, and says how to take back a run that has ended and has replaced something. */
     static String report(ClusterClient cluster, PlanRun run) {
-        boolean isUndoable;
-        try {
-            isUndoable =
-                    run.changesClients()
-                            && run.state().hasEnded()
-                            && !cluster.read(api -> api.undoables(run.id().toString())).isEmpty();
-        } catch (ApiException e) {
-            isUndoable = false; // the report matters more, and 'holdfast undo' lists the run
-        }
+        boolean isUndoable =
+                run.changesClients()
+                        && run.state().hasEnded()
+                        && JobCommandSupport.isUndoable(cluster, run.id());
         return format(run) + (isUndoable ? "\n" + UndoCopy.hint(run.id()) : "");
     }
 }

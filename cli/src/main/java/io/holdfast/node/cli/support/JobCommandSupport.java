@@ -259,6 +259,15 @@ public final class JobCommandSupport {
         };
     }
 
+    /** Whether a run or a group restore has undo copies. False if that is unknown, since its report must still be printed. */
+    public static boolean isUndoable(ClusterClient cluster, UUID id) {
+        try {
+            return !cluster.read(api -> api.undoables(id.toString())).isEmpty();
+        } catch (ApiException e) {
+            return false;
+        }
+    }
+
     public static String formatProtection(Protection protection) {
         return protection == Protection.NOT_APPLICABLE ? "-" : protection.name();
     }

@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -125,6 +126,16 @@ public final class ConsoleRequest extends WebExchange {
     public <T> AnswerOrError<T> tryCached(
             String queryKey, Duration maxAge, Function<NodeApi, T> query) {
         return AnswerOrError.of(() -> cached(queryKey, maxAge, query));
+    }
+
+    /** Whether a restore or run that has ended has an undo copy; false if that is unknown. */
+    public boolean isUndoable(UUID id) {
+        return Boolean.TRUE.equals(
+                tryCached(
+                                "undo " + id,
+                                Duration.ofSeconds(2),
+                                api -> !api.undoables(id.toString()).isEmpty())
+                        .value());
     }
 
     /** Returns the history of the last month, which several pages share. */
