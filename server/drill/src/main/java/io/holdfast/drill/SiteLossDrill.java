@@ -19,6 +19,7 @@ import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.SuspendedView;
 import io.holdfast.node.api.SwitchoverView;
+import io.holdfast.standard.UndoCopy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * 5 fail over   RTO, loss ledger; with a witness nobody gives a command
  * 6 restore     onto the critical client's DR system; compare
  * 7 go on       change, back up at DR; the non-critical client is suspended until it answers
- * 8 come home   fenced, merged, caught up, switched over; restore at local; compare
+ * 8 come home   fenced, merged, caught up, switched over; restore at local; compare; undo a restore
  * 9 result
  * </pre>
  */
@@ -651,9 +652,35 @@ final class SiteLossDrill {
                 Objects.requireNonNull(otherClientBackup).digest(),
                 otherDataFolder());
         addEvent("restored at local and compared");
+        undoRestore();
         jobs.backup("regular backup of " + OTHER_CLIENT, OTHER_CLIENT, false);
         s3Server.awaitBucketComplete();
         progress.endPhase();
+    }
+
+    /** Restores an old backup over work that no backup has, and takes that back. */
+    private void undoRestore()
+            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+        progress.beginPhase("a day's work on the other client");
+        progress.printDetail(
+                TreeMutator.summary(new TreeMutator(otherDataFolder(), "day-4", 104).apply(50)));
+        TreeDigest work = jobs.digest("checksum its files", otherDataFolder());
+        progress.beginPhase("restore over that work by mistake");
+        UUID restore =
+                cli.startRestore(
+                                Objects.requireNonNull(otherClientBackup).piece(),
+                                OTHER_CLIENT,
+                                otherDataFolder(),
+                                "--overwrite",
+                                "changed",
+                                "--delete")
+                        .id();
+        jobs.awaitJob(restore);
+        progress.printDetail(cli.job(restore).message());
+        progress.beginPhase("undo that restore");
+        cli.runEchoed("undo", UndoCopy.shortId(restore));
+        jobs.compare("work that no backup had, after an undo", work, otherDataFolder());
+        addEvent("a mistaken restore undone and compared");
     }
 
     private void addEvent(String what) {
