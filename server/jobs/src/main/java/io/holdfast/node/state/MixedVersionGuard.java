@@ -14,6 +14,7 @@ import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.SourcePattern;
+import io.holdfast.standard.UndoCopy;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -33,6 +34,7 @@ public final class MixedVersionGuard {
 
     private static final Release V0_3 = new Release(0, 3, 0);
     private static final Release V0_4 = new Release(0, 4, 0);
+    private static final Release V0_5 = new Release(0, 5, 0);
 
     /** A resource type, field or value, and the first release that supports it. */
     private record Feature(Release since, Resource.Type type, Predicate<Resource> isUsed) {}
@@ -109,6 +111,10 @@ public final class MixedVersionGuard {
                 && job.level().equals(JobRecord.IMPORT_LEVEL)) {
             // A node of 0.2 would treat an import as a current backup.
             requireRelease(V0_3, "the import");
+        } else if (command instanceof StateCommand.JobOpened job
+                && job.level().equals(UndoCopy.LEVEL)) {
+            // A leader of 0.4 would restore an undo copy as the client's newest backup.
+            requireRelease(V0_5, "the undo copy");
         } else if (command instanceof StateCommand.JobAmended) {
             requireRelease(V0_4, "the backup of libvirt://*");
         }

@@ -3,9 +3,11 @@ package io.holdfast.node.state;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.init.DedupDomainMoveFields;
+import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.UndoCopy;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -99,5 +101,21 @@ class MixedVersionGuardTest {
         assertThatThrownBy(() -> mixed.requireSupported(locked))
                 .hasMessageContaining("policy 'month': it needs 0.3");
         upgraded.requireSupported(locked);
+    }
+
+    @Test
+    void anUndoCopyWaitsForTheLastNode() {
+        UUID id = new UUID(7, 7);
+        StateQueries queries = TestCluster.create().lookup();
+        StateCommand copy =
+                new StateCommand.JobOpened(
+                        JobPlanner.backup(queries, queries.client("crit"), id, id),
+                        "backup",
+                        TestCluster.CRIT,
+                        UndoCopy.LEVEL);
+        assertThatThrownBy(() ->
+                        new MixedVersionGuard(() -> Map.of("d2", "0.4")).requireSupported(copy))
+                .hasMessageContaining("the undo copy: it needs 0.5 on every node");
+        new MixedVersionGuard(() -> Map.of("d2", "0.5")).requireSupported(copy);
     }
 }
