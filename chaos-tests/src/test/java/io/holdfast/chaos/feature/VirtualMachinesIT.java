@@ -254,7 +254,11 @@ class VirtualMachinesIT {
         host.sh("virsh destroy bare");
 
         assertThat(restore(6, "libvirt://bare?skip:vdc", "libvirt://bare", "--overwrite"))
-                .contains("former disks are kept", "one.qcow2", "Disk vdc is not in this backup");
+                .contains(
+                        "former disks are kept",
+                        "one.qcow2",
+                        "Disk vdc is not in this backup",
+                        "holdfast undo");
 
         assertThat(host.sh("virsh domuuid bare")).isEqualTo(uuid);
         assertThat(host.sh("virsh domblklist bare"))

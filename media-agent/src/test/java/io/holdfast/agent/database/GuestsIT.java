@@ -10,6 +10,7 @@ import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -212,6 +213,26 @@ class GuestsIT extends LibvirtMachine {
         } finally {
             sh("cp usual.conf agent/libvirt.conf");
         }
+    }
+
+    @Test
+    void aReplacedGuestComesBackAndTheOtherDisksGoInTime() throws Exception {
+        guest("former", BIOS, "");
+        sh("virsh destroy former");
+        Backup backup = host.backup("libvirt://former").complete();
+        String definition =
+                sh("qemu-io -c 'write -P 7 0 512' former.qcow2 >/dev/null; virsh dumpxml former");
+
+        UndoableRestore restore = UndoableRestore.of(host, backup, "libvirt://former");
+        String restored = sh("virsh -q domblklist former | awk '{print $2}'");
+        assertThat(restored).doesNotEndWith("/former.qcow2");
+        UndoableRestore undo = restore.undo();
+        assertThat(sh("virsh dumpxml former")).isEqualTo(definition);
+        assertThat(Path.of(restored)).exists();
+        undo.expire();
+
+        assertThat(Path.of(restored)).doesNotExist();
+        sh("qemu-io -c 'read -P 7 0 512' former.qcow2");
     }
 
     @Test
