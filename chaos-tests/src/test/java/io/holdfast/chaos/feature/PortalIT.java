@@ -163,6 +163,14 @@ class PortalIT extends PortalFixture {
         browser.look("portal-restored");
         assertThat(cluster.source.resolve(FILE)).hasContent("of November");
         assertThat(other).hasContent("newer");
+        for (String content : List.of("spoilt", "of November")) {
+            browser.press("Undo");
+            browser.await("goes back to how it was");
+            browser.field("Overwrite them").check();
+            browser.press("Undo the restore");
+            browser.await("Restored 1 file");
+            assertThat(cluster.source.resolve(FILE)).hasContent(content);
+        }
 
         browser.open("/systems/" + system + "/restore");
         browser.press("d1");

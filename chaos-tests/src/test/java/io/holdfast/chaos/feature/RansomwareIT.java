@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.microsoft.playwright.Locator;
 import io.holdfast.chaos.feature.RansomwareSimulator.Attack;
 import io.holdfast.drill.process.InProcessCli;
 import io.holdfast.drill.tree.TreeComparer;
@@ -87,6 +88,7 @@ class RansomwareIT extends ConsoleFixture {
         holdfast(own("restore db1 --last-clean --target @by-command"));
         assertSame(clean, temp.resolve("by-command"));
         assertSame(clean, restoreInThreeClicks());
+        restoreExactlyAndUndo(source, clean);
 
         browser.open("/clients/db1");
         browser.press("Mark it good or bad");
@@ -117,13 +119,28 @@ class RansomwareIT extends ConsoleFixture {
         browser.page.locator("main button.primary:has-text('Restore')").click();
         browser.await(browser.control("See the job"));
 
+        return target;
+    }
+
+    private void restoreExactlyAndUndo(Path source, TreeDigest clean) throws IOException {
+        TreeDigest encrypted = TreeDigest.of(source);
         browser.open("/clients/db1");
         browser.press("Restore the last clean backup");
         browser.field("Exactly as it was").check();
         browser.press("Continue");
         browser.await(browser.page.getByText("files and folders would be removed"));
         browser.look("ransomware-exact");
-        return target;
+        Locator confirm = browser.page.locator("#confirm");
+        confirm.fill(confirm.getAttribute("data-expect"));
+        browser.page.locator("main button.danger").click();
+        browser.await(browser.control("Undo"));
+        assertSame(clean, source);
+
+        browser.press("Undo");
+        browser.look("undo");
+        browser.press(browser.page.locator("h1").innerText());
+        browser.await(": done");
+        assertSame(encrypted, source);
     }
 
     private static void assertSame(TreeDigest expected, Path folder) throws IOException {

@@ -25,12 +25,14 @@ class UndoController {
 
     /** Lists the undo copies, or those of one restore or run. */
     @AllowNodes("forwards reads to the leader")
+    @AllowOwners
     @Get
     List<UndoApi.Undoable> list(HttpRequest<?> request, @QueryValue @Nullable String id) {
         return ControllerSupport.asCaller(request, () -> api.undoables(id));
     }
 
     /** Takes back a restore or a plan's run. */
+    @AllowOwners
     @Post
     UndoApi.UndoJobs start(HttpRequest<?> request, @Body UndoApi.UndoStart body) {
         ControllerSupport.requireField("id", body.id());
