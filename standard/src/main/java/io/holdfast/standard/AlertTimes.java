@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  */
 public record AlertTimes(
         Optional<Duration> remind, Optional<Report> report, LocalTime at, ZoneId zone) {
-    /** The resource fields that hold these settings. Unknown to release 0.2. */
+    /** The resource fields that hold these settings. */
     public static final List<String> FIELDS = List.of("remind", "report", "reportAt");
 
     private static final String OFF = "off";

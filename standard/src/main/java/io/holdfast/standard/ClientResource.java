@@ -53,9 +53,6 @@ public record ClientResource(
         boolean warm) {
     public static final String WARM_KEY = "warm";
 
-    /** The fields added in release 0.3, which 0.2 nodes do not know. */
-    public static final List<String> SINCE_0_3 = List.of("roaming", "awayLimit", "shipWal");
-
     /** How long a roaming client may be away before it is reported, unless it says otherwise. */
     public static final Duration DEFAULT_AWAY_LIMIT = Duration.ofDays(7);
 

@@ -29,10 +29,11 @@ public final class ResourceFields {
                                                     "group",
                                                     TagRule.FIELD,
                                                     ClientResource.WARM_KEY,
-                                                    "retired"),
-                                            Stream.concat(
-                                                    ClientResource.SINCE_0_3.stream(),
-                                                    BackupRules.FIELDS.stream()))
+                                                    "retired",
+                                                    "roaming",
+                                                    "awayLimit",
+                                                    "shipWal"),
+                                            BackupRules.FIELDS.stream())
                                     .toList()),
                     Map.entry(Resource.Type.ALERT, AlertResource.FIELDS),
                     Map.entry(Resource.Type.CONTACT, List.of("phone", "site")),

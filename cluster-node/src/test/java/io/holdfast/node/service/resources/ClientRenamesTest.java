@@ -4,13 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.state.ClientNames;
-import io.holdfast.node.state.MixedVersionGuard;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
-import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Resource;
-import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -61,15 +58,11 @@ class ClientRenamesTest {
     }
 
     @Test
-    void aRenameWaitsForARunningBackupAndForTheLastUpgrade() {
-        MixedVersionGuard mixed = new MixedVersionGuard(() -> Map.of("d1", "0.2"));
+    void aRenameWaitsForARunningBackup() {
         JobRecord running = cluster.backup(TestCluster.CRIT, 1);
-        mixed.requireSupported(new StateCommand.PutResource(put(TestCluster.CRIT, "crit"), 1));
         assertThatThrownBy(() -> put(TestCluster.CRIT, "orders"))
                 .hasMessageContaining("it is being backed up");
         cluster.complete(running);
-        StateCommand rename = new StateCommand.PutResource(put(TestCluster.CRIT, "orders"), 1);
-        assertThatThrownBy(() -> mixed.requireSupported(rename))
-                .hasMessageContaining("node d1 runs 0.2");
+        assertThat(put(TestCluster.CRIT, "orders").name()).isEqualTo("orders");
     }
 }
