@@ -90,8 +90,26 @@ public final class RestorePointResolver {
             case NEWEST ->
                     server().map(this::newestState).orElseGet(() -> lastBackup(wish.source()));
             case STATE_AT -> server().map(this::stateAt).orElseGet(() -> lastBackup(wish.source()));
-            case MOMENT -> database().map(this::atMoment).orElseGet(answers::noDatabase);
+            case MOMENT ->
+                    database()
+                            .map(database -> explainUnconfirmed(database, atMoment(database)))
+                            .orElseGet(answers::noDatabase);
         };
+    }
+
+    private Outcome explainUnconfirmed(String database, Outcome outcome) {
+        if (outcome instanceof Outcome.Found found
+                && found.backup()
+                        .facts()
+                        .unconfirmed()
+                        .contains(
+                                found.backup().facts().isLog()
+                                        ? WalSource.of(database)
+                                        : database)) {
+            notes.add(
+                    "Its machine was in service at the wanted moment, and no later log is replayed.");
+        }
+        return outcome;
     }
 
     /** The named source that the wish means, which may be its client's only source. WAL counts as its server. */

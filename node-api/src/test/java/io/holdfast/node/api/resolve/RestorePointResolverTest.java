@@ -223,6 +223,7 @@ class RestorePointResolverTest {
 
         UUID returned = dump(CRM, 120, Site.LOCAL);
         assertThat(moment(CRM, 80).backup()).as("although it is unconfirmed").isEqualTo(returned);
+        assertThat(moment(CRM, 80).notes()).singleElement().asString().contains("was in service");
     }
 
     @Test
