@@ -44,6 +44,15 @@ def require_equal(what: str, frozen: list[str], restored: list[str]) -> None:
     require(not difference, "\n".join([f"{what} differs:", *difference[:20]]))
 
 
+def includes(now: object, then: object) -> bool:
+    """Whether two JSON values are equal, but for fields added since."""
+    if isinstance(now, dict) and isinstance(then, dict):
+        return all(includes(now.get(key), then[key]) for key in then)
+    if isinstance(now, list) and isinstance(then, list):
+        return len(now) == len(then) and all(map(includes, now, then))
+    return now == then
+
+
 def listens(host: str, port: int) -> bool:
     with socket.socket() as probe:
         return probe.connect_ex((host, port)) == 0
@@ -89,7 +98,7 @@ class Cluster:
     def say(self, text: str) -> None:
         print(f"[{time.monotonic() - self.began:4.0f} s] {text}")
 
-    def run(self, command: str, *more: str) -> str:
+    def run(self, command: str, *more: str, exit_code: int = 0) -> str:
         """Runs `holdfast COMMAND MORE...`, and returns what it prints."""
         done = subprocess.run(
             [self.checkout / "holdfast", *command.split(), *more],
@@ -98,7 +107,8 @@ class Cluster:
         said = f"holdfast {command}\n{done.stdout}{done.stderr}"
         with open(sandbox.logs() / "commands.log", "a") as log:
             log.write(f"$ {said}")
-        require(done.returncode == 0, f"exit code {done.returncode}: {said}")
+        require(done.returncode == exit_code,
+                f"exit code {done.returncode}: {said}")
         return done.stdout
 
     def start(self, name: str, *command: str | Path) -> None:
@@ -174,12 +184,16 @@ class Cluster:
                 lines = re.findall(r"(?m)^\S.*", log)
                 raise Failure("\n".join([f"{name} has ended:", *lines[-5:]]))
 
-    def await_sync(self) -> None:
+    def await_sync(self, leader: str = "l1") -> None:
         def is_in_sync() -> bool:
-            status = Api("l1").json("/status")
+            status = Api(leader).json("/status")
             return status["replication"] == "SYNC" and all(
                 store["reachable"] for store in status["stores"])
         self.wait("both sites in SYNC", is_in_sync)
+
+    def await_idle(self, leader: str = "l1") -> None:
+        self.wait("the end of all jobs",
+                  lambda: not Api(leader).json("/jobs?state=OPEN"))
 
     def await_bucket(self) -> None:
         """Waits until the bucket has all that the store of d1 has."""

@@ -18,6 +18,8 @@ ALL = {
 }
 # The same for `freeze --methods`.
 OF_METHODS = {"retired keys", "method package"}
+# And for `freeze --plans`.
+OF_PLANS = {"warm copies", "closed Raft log"}
 
 
 def files(pattern: str) -> list[Path]:
@@ -67,6 +69,7 @@ def found() -> set[str]:
         "retired keys": any(b"-retired-" in log.read_bytes()
                             for log in files("l1/data/audit/*.jsonl")),
         "method package": list(ROOT.glob("cl/agents/**/rclone-method")),
+        "warm copies": list(ROOT.glob("cl/agents/*/data/warm/*/state.json")),
         "data/sent": files("l1/data/sent"),
     }
     layouts = {f"index run of layout {run_layout(run)}" for run in runs}
