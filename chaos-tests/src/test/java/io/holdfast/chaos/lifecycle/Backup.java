@@ -7,6 +7,7 @@ final class Backup {
 
     final Model.Fact made;
     final Data data;
+    final Site machine;
     boolean confirmed = true;
     Model.@Nullable Fact hold;
     Model.@Nullable Fact badMark;
@@ -20,15 +21,19 @@ final class Backup {
     /** Retention has been free to expire it. */
     Model.@Nullable Fact displaced;
 
+    /** It has come back from a lost site, production lacks it, and nobody has released it. */
+    boolean late;
+
     /** An operator has expired it. */
     boolean expired;
 
     /** Its client's name was given to another client, so only its id finds it. */
     boolean nameless;
 
-    Backup(Model.Fact made, Data data) {
+    Backup(Model.Fact made, Data data, Site machine) {
         this.made = made;
         this.data = data;
+        this.machine = machine;
     }
 
     @Override

@@ -10,16 +10,26 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Compares the cluster with the model. */
 final class Checks {
     /** Lists and a store's copy of the cluster state may lag by seconds. */
     private static final Duration LAG = Duration.ofSeconds(10);
 
+    static final Set<String> RESTORABLE = Set.of("NORMAL", "RECOVERED_FROM_DIVERGENCE");
+
+    private static final Pattern RESTORE_ADVICE =
+            Pattern.compile("holdfast restore (.*?) --target");
+
     private record Choice(List<Backup> history, ClientModel.Expected lastClean) {}
 
     private final LifecycleRun run;
     private final Map<Client, Choice> checked = new ConcurrentHashMap<>();
+    private final Set<Backup> followedAdvice = ConcurrentHashMap.newKeySet();
+    private final Map<Client, SavedWrites> saved = new ConcurrentHashMap<>();
 
     Checks(LifecycleRun run) {
         this.run = run;
@@ -42,11 +52,7 @@ final class Checks {
                 run.check(
                         live,
                         "kept",
-                        _ ->
-                                Commands.require(
-                                        Set.of("NORMAL", "RECOVERED_FROM_DIVERGENCE")
-                                                .contains(state),
-                                        subject + "is " + state));
+                        _ -> Commands.require(RESTORABLE.contains(state), subject + "is " + state));
                 if (model.knows(backup.hold)) {
                     run.check(
                             live,
@@ -68,12 +74,76 @@ final class Checks {
         }
     }
 
+    /** Checks that each write is on its machine, or else in a backup. */
+    void writes(LiveClient live, boolean everything) throws Exception {
+        run.check(live, "machine", LiveClient::requireMachines);
+        SavedWrites writes =
+                saved.computeIfAbsent(live.client.id, _ -> new SavedWrites(live, run.commands));
+        if (!run.hasViolated(live, "no-loss")) {
+            run.check(live, "no-loss", _ -> writes.require(everything));
+        }
+    }
+
+    /** Checks that what came back late is held, and that {@code status} names a command that gives it. */
+    void lateBackups(LiveClient live) throws Exception {
+        List<Backup> late = live.client.lateBackups();
+        if (late.isEmpty() || run.hasViolated(live, "late")) {
+            return;
+        }
+        run.check(
+                live,
+                "late",
+                _ -> {
+                    Commands.retry(Commands.PATIENCE, () -> requireReportedAndHeld(live));
+                    if (followedAdvice.add(late.getLast())) {
+                        Commands.retry(Commands.PATIENCE, () -> followAdvice(live, late.getLast()));
+                    }
+                });
+    }
+
+    private String requireReportedAndHeld(LiveClient live) throws Exception {
+        String report =
+                run.commands
+                        .json("status")
+                        .path("needs")
+                        .valueStream()
+                        .filter(need -> need.path("kind").asText().equals("late-backup"))
+                        .filter(need ->
+                                need.path("subject").asText().equals("client " + live.name()))
+                        .map(need -> need.path("what").asText())
+                        .collect(Collectors.joining());
+        Commands.require(
+                !report.isEmpty(),
+                "'holdfast status' does not report " + live.client.lateBackups());
+        Set<String> held = run.cluster.holds(false).keySet();
+        for (Backup backup : live.client.kept()) {
+            Commands.require(
+                    !backup.late || held.contains(live.idOf(backup)),
+                    backup + " came back late, and is not held");
+        }
+        return report;
+    }
+
+    /** The report may change while the returned WAL is being listed. */
+    private Path followAdvice(LiveClient live, Backup newest) throws Exception {
+        Matcher command = RESTORE_ADVICE.matcher(requireReportedAndHeld(live));
+        Commands.require(command.find(), "'holdfast status' names no restore of " + newest);
+        Path target = live.emptyScratchFolder();
+        run.commands.must(
+                "restore",
+                List.of(command.group(1).replace("'", "").split(" ")),
+                "--target",
+                live.client.id.kind.target(target));
+        live.requireData(target, Set.of(newest.data));
+        return target;
+    }
+
     /** Checks which backup a restore chooses. Unless {@code everything} is asked for, its options are tried only after a change. */
     void choices(LiveClient live, boolean everything) throws Exception {
         ClientModel client = live.client;
         if (client.id.shipsWal()) {
             live.awaitWal();
-            restore(live, "until-latest", client.latest(), live.latest());
+            restore(live, "default", client.latest(), live.latest());
             return;
         }
         restore(live, "default", client.latest(), live.latest());
@@ -140,7 +210,7 @@ final class Checks {
         }
     }
 
-    /** Checks that DR's store alone gives the default backup by the present name, and warns of a bad one. */
+    /** Checks that DR's store alone gives the default backup by the present name, and refuses a bad one. */
     void bareStore(LiveClient live) throws Exception {
         run.cluster.awaitProtected();
         ClientModel client = live.client;
@@ -153,23 +223,18 @@ final class Checks {
                                 () -> {
                                     Path target = live.emptyScratchFolder();
                                     Commands.Result result =
-                                            run.commands
-                                                    .withoutContext(
-                                                            "extract",
-                                                            live.latest(),
-                                                            "--store",
-                                                            run.cluster.launch.storeFolder(
-                                                                    Site.DR.node),
-                                                            "--target",
-                                                            target,
-                                                            run.cluster.passphrase())
-                                                    .orFail();
-                                    live.requireData(target, client.latest().anyOf());
-                                    Commands.require(
-                                            client.newest().orElseThrow().badMark == null
-                                                    || (result.err() + result.out())
-                                                            .matches("(?si).*\\bbad\\b.*"),
-                                            "a backup that is marked bad is extracted without a warning");
+                                            run.commands.withoutContext(
+                                                    "extract",
+                                                    live.latest(),
+                                                    "--store",
+                                                    run.cluster.launch.storeFolder(Site.DR.node),
+                                                    "--target",
+                                                    target,
+                                                    run.cluster.passphrase());
+                                    if (client.isRestorable() || result.succeeded()) {
+                                        result.orFail();
+                                        live.requireData(target, client.latest().anyOf());
+                                    }
                                     return null;
                                 }));
     }

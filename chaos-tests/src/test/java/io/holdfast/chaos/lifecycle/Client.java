@@ -10,6 +10,7 @@ enum Client {
     DB(SourceKind.POSTGRES),
     VM(SourceKind.DISK),
     WIKI(SourceKind.SQLITE),
+    ORDERS(SourceKind.SQLITE),
     CRM(SourceKind.MARIADB),
     GUEST(SourceKind.LIBVIRT),
     DRIVE(SourceKind.RCLONE),
@@ -23,7 +24,21 @@ enum Client {
     }
 
     boolean hasStandIn() {
-        return this == APP || this == DB;
+        return this == APP || this == DB || this == ORDERS || this == CRM;
+    }
+
+    /** Whether each machine has a database server, with its data in a folder of its own. */
+    boolean hasServers() {
+        return kind == SourceKind.POSTGRES || kind == SourceKind.MARIADB;
+    }
+
+    boolean isDump() {
+        return kind == SourceKind.SQLITE || kind == SourceKind.MARIADB;
+    }
+
+    /** Whether a restore can replace the source while the machine is in use. */
+    boolean rollsBack() {
+        return hasFiles() || isDump() || kind == SourceKind.DISK;
     }
 
     boolean roams() {

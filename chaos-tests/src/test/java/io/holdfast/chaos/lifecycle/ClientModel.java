@@ -2,13 +2,12 @@ package io.holdfast.chaos.lifecycle;
 
 import com.google.common.collect.Sets;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -20,9 +19,13 @@ final class ClientModel {
     /**
      * The results that a restore may have.
      *
-     * @param required false if all candidates may have expired, so that it may also fail
+     * @param required false if it may also fail, because all candidates may have expired or be suspect
      */
-    record Expected(Set<Data> anyOf, boolean required) {}
+    record Expected(Set<Data> anyOf, boolean required) {
+        static final Expected REFUSAL = new Expected(Set.of(), false);
+    }
+
+    private record Restore(Site machine, Data before, Data after, boolean tookOver) {}
 
     /** MAYBE stands where the documentation leaves the product a choice. */
     private enum Truth {
@@ -39,18 +42,22 @@ final class ClientModel {
     /** Oldest first. */
     private final List<Backup> backups = new ArrayList<>();
 
-    private final Map<Site, Data> machines = new EnumMap<>(Site.class);
+    private Machines machines;
+    private @Nullable Restore lastRestore;
     private Model.@Nullable Fact added;
-    private Site inService = Site.LOCAL;
     private Site lastBackedUp = Site.LOCAL;
     private boolean newKeys;
 
     /** Whether the stand-in's server is a warm copy, which does not run. */
     private boolean hasWarmDatabase;
 
+    /** The data of the stand-in's warm copy, until a restore ends that. */
+    private @Nullable Data warmCopy;
+
     ClientModel(Model model, Client id) {
         this.model = model;
         this.id = id;
+        machines = new Machines(model);
     }
 
     boolean exists() {
@@ -58,7 +65,7 @@ final class ClientModel {
     }
 
     boolean isUp() {
-        return exists() && running && !(hasWarmDatabase && machine() == Site.DR);
+        return exists() && running && isReadable(machine());
     }
 
     /** The machine that the client's name refers to. */
@@ -67,33 +74,46 @@ final class ClientModel {
     }
 
     boolean isConfirmed() {
-        return machine() == inService;
+        return machine() == machines.inService();
     }
 
     Data data() {
-        return machines.get(machine());
+        return dataOf(machine());
     }
 
-    /** The stand-in starts with older data than the client. */
+    Data dataOf(Site machine) {
+        return machines.dataOf(machine);
+    }
+
+    Set<Integer> mustBeSaved() {
+        return machines.mustBeSaved();
+    }
+
+    /** Whether a database server of this machine runs. */
+    boolean isReadable(Site machine) {
+        return !hasWarmDatabase || machine != Site.DR;
+    }
+
     void add() {
         backups.forEach(backup -> backup.nameless = true);
         added = model.newFact();
         running = true;
         newKeys = false;
         hasWarmDatabase = false;
-        machines.put(Site.DR, Data.INITIAL);
-        machines.put(Site.LOCAL, Data.INITIAL.with(Set.of(model.nextNumber())));
+        machines = new Machines(model);
+        lastRestore = null;
+        warmCopy = null;
     }
 
     void write() {
-        machines.put(machine(), data().with(Set.of(model.nextNumber())));
-        if (id.shipsWal()) {
+        machines.change(machine(), data().with(Set.of(model.nextNumber())));
+        if (id.shipsWal() && isConfirmed()) {
             backUp();
         }
     }
 
     void rewriteDocuments(boolean encrypted) {
-        machines.put(machine(), new Data(data().writes(), model.nextNumber(), encrypted));
+        machines.change(machine(), new Data(data().writes(), model.nextNumber(), encrypted));
     }
 
     void changeKeys() {
@@ -102,9 +122,9 @@ final class ClientModel {
 
     Backup backUp() {
         if (id.hasFiles() && newest().filter(this::continues).isPresent()) {
-            inService = machine();
+            confirm();
         }
-        Backup backup = new Backup(model.newFact(), data());
+        Backup backup = new Backup(model.newFact(), data(), machine());
         backup.confirmed = isConfirmed();
         backup.locked = model.knows(model.lock);
         backup.unchecked = newKeys || lastBackedUp != machine();
@@ -127,32 +147,129 @@ final class ClientModel {
 
     /** Each import is older than all other backups. */
     Backup importArchive() {
-        Backup backup = new Backup(model.newFact(), Data.INITIAL.with(Set.of(model.nextNumber())));
+        Backup backup =
+                new Backup(
+                        model.newFact(), Data.INITIAL.with(Set.of(model.nextNumber())), Site.LOCAL);
         backup.imported = true;
         backups.addFirst(backup);
         return backup;
     }
 
-    /** A restore over a folder leaves the files that the backup lacks. */
+    /** Replaces a machine's data by a restore, which must save what no backup has. */
+    private void restore(Site machine, Data next) {
+        // The model leaves open what can be undone after a split. A warm copy needs no undo.
+        boolean hasUndo = !model.isSplit() && (machine != Site.DR || warmCopy == null);
+        lastRestore = hasUndo ? new Restore(machine, dataOf(machine), next, !isConfirmed()) : null;
+        warmCopy = machine == Site.DR ? null : warmCopy;
+        machines.restore(
+                machine,
+                next,
+                history().stream()
+                        .flatMap(backup -> backup.data.writes().stream())
+                        .collect(Collectors.toSet()));
+    }
+
+    private Data newestData() {
+        return newest().orElseThrow().data;
+    }
+
+    /** A restore over a folder leaves the files that the backup lacks. The operator deletes a PostgreSQL server's folder first. */
     void restoreInPlace() {
-        Data restored = newest().orElseThrow().data;
-        machines.put(machine(), id.hasFiles() ? restored.with(data().writes()) : restored);
-        inService = machine();
+        if (id.shipsWal()) {
+            machines.change(machine(), newestData());
+            warmCopy = machine() == Site.DR ? null : warmCopy;
+        } else {
+            restore(machine(), id.hasFiles() ? newestData().with(data().writes()) : newestData());
+        }
+        confirm();
+    }
+
+    void rollBack() {
+        restore(machine(), newestData());
+    }
+
+    void rollBackWithoutUndo() {
+        machines.change(machine(), newestData());
+        forgetRestore();
+    }
+
+    /** A restore that has only added files has no undo. */
+    boolean canUndo() {
+        return lastRestore != null
+                && !(lastRestore.tookOver() && model.isSplit())
+                && isUp()
+                && id.rollsBack()
+                && lastRestore.machine() == machine()
+                && lastRestore.after().equals(data())
+                && !lastRestore.before().equals(data())
+                && !(id.hasFiles() && data().equals(lastRestore.before().with(data().writes())))
+                && !lastRestore.before().encrypted();
+    }
+
+    /** A machine that had entered service by the restore leaves it again. */
+    void undo() {
+        Restore undone = lastRestore;
+        restore(machine(), undone.before());
+        if (undone.tookOver()) {
+            machines.putIntoService(machine().other());
+            forgetRestore();
+        }
+    }
+
+    void forgetRestore() {
+        lastRestore = null;
     }
 
     void warmStandIn() {
-        machines.put(Site.DR, data());
+        restore(Site.DR, data());
+        forgetRestore();
+        warmCopy = data();
         hasWarmDatabase = id.shipsWal();
     }
 
+    /** Whether a plan would stop, because others have written to the warm copy. */
+    boolean hasForeignWrites() {
+        return machine() == Site.DR && warmCopy != null && !warmCopy.equals(data());
+    }
+
+    /** The operator first releases the late backups of the machine, since the plan stops for them. */
     void recoverByPlan() {
-        machines.put(machine(), newest().orElseThrow().data);
-        inService = machine();
+        if (isStoppedByLateBackup(machine())) {
+            backups.forEach(backup -> backup.late = false);
+        }
+        restore(machine(), newestData());
+        confirm();
         hasWarmDatabase &= machine() != Site.DR;
     }
 
     void confirm() {
-        inService = machine();
+        machines.putIntoService(machine());
+    }
+
+    List<Backup> lateBackups() {
+        return backups.stream().filter(backup -> backup.late).toList();
+    }
+
+    boolean isStoppedByLateBackup(Site machine) {
+        return lateBackups().stream().anyMatch(backup -> backup.machine == machine);
+    }
+
+    /** If only the lost site knew that its machine had entered service, the other one stays in service. */
+    void loseSite() {
+        if (machines.loseSite()) {
+            for (Backup backup : backups) {
+                backup.confirmed &=
+                        model.knows(backup.made) || backup.machine == machines.inService();
+                backup.displaced = model.knows(backup.displaced) ? backup.displaced : null;
+            }
+        }
+    }
+
+    /** What only the lost site had is late if the other machine is in service. */
+    void takeBackLostSite() {
+        backups.stream()
+                .filter(backup -> !model.knows(backup.made) && !backup.imported)
+                .forEach(backup -> backup.late = backup.machine != machines.inService());
     }
 
     /** Notes what may expire now. Before an attack only bad backups may, until a later backup is marked good. */
@@ -201,7 +318,10 @@ final class ClientModel {
     private boolean isKept(Backup backup) {
         return model.knows(backup.made)
                 && !backup.expired
-                && (!model.knows(backup.displaced) || backup.locked || model.knows(backup.hold));
+                && (!model.knows(backup.displaced)
+                        || backup.locked
+                        || backup.late
+                        || model.knows(backup.hold));
     }
 
     /** The newest confirmed backup. */
@@ -214,14 +334,19 @@ final class ClientModel {
                 .anyMatch(backup -> backup.data.encrypted() || backup.badMark != null);
     }
 
-    /** The result of the default restore, or of {@code --until latest}. */
+    /** The result of the default restore, which includes shipped WAL. */
     Expected latest() {
-        return choose(history(), _ -> Truth.YES);
+        return chooseUnlessTainted(history());
+    }
+
+    /** Whether the default restore is sure not to refuse. */
+    boolean isRestorable() {
+        return latest().required();
     }
 
     /** The result of {@code --at} with the time of this backup. */
     Expected at(Backup backup) {
-        return choose(history().subList(0, history().indexOf(backup) + 1), _ -> Truth.YES);
+        return chooseUnlessTainted(history().subList(0, history().indexOf(backup) + 1));
     }
 
     Expected lastClean() {
@@ -246,6 +371,40 @@ final class ClientModel {
                 sinceGoodMark(backup)
                         .anyMatch(earlier -> earlier.unchecked || earlier.data.encrypted());
         return doubtful || backup.imported ? Truth.MAYBE : Truth.YES;
+    }
+
+    /** Whether a backup is bad or suspect. An attack is sure to be noticed only by a comparison with the backup just before it. */
+    private Truth isTainted(Backup backup) {
+        List<Backup> encrypted =
+                sinceGoodMark(backup).filter(earlier -> earlier.data.encrypted()).toList();
+        if (isBad(backup) || encrypted.stream().anyMatch(this::isNoticedAttack)) {
+            return Truth.YES;
+        }
+        return encrypted.isEmpty() ? Truth.NO : Truth.MAYBE;
+    }
+
+    private boolean isNoticedAttack(Backup backup) {
+        Backup previous = backups.get(backups.indexOf(backup) - 1);
+        return Stream.of(previous, backup).allMatch(one -> one.confirmed && model.knows(one.made))
+                && !backup.unchecked
+                && !previous.data.encrypted();
+    }
+
+    /** A restore that names no backup refuses a bad or suspect one, rather than take it or an earlier one. */
+    private Expected chooseUnlessTainted(List<Backup> candidates) {
+        Expected newest = choose(candidates, _ -> Truth.YES);
+        List<Backup> confirmed =
+                candidates.reversed().stream().filter(backup -> backup.confirmed).toList();
+        long mayBeGone = confirmed.stream().takeWhile(backup -> !isKept(backup)).count();
+        Set<Truth> tainted =
+                confirmed.stream()
+                        .limit(mayBeGone + 1)
+                        .map(this::isTainted)
+                        .collect(Collectors.toSet());
+        if (tainted.equals(Set.of(Truth.YES))) {
+            return Expected.REFUSAL;
+        }
+        return new Expected(newest.anyOf(), newest.required() && tainted.equals(Set.of(Truth.NO)));
     }
 
     /** Collects candidates from the newest down to the first that the product cannot pass over. */

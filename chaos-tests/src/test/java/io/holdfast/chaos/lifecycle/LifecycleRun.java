@@ -101,9 +101,12 @@ final class LifecycleRun implements AutoCloseable {
                 "restorable",
                 live -> {
                     Client client = live.client.id;
-                    if (everything
-                            || (!client.shipsWal()
-                                    && (done.client() == null || done.client() == client))) {
+                    boolean isAffected = done.client() == null || done.client() == client;
+                    if (everything || isAffected) {
+                        checks.writes(live, last);
+                        checks.lateBackups(live);
+                    }
+                    if (everything || (isAffected && !client.shipsWal())) {
                         checks.choices(live, everything);
                     }
                     if (last) {
@@ -121,10 +124,11 @@ final class LifecycleRun implements AutoCloseable {
     }
 
     private List<LiveClient> remaining(Collection<ClientModel> chosen) {
-        return chosen.stream()
-                .filter(client -> !leftOut.contains(client.id))
-                .map(this::live)
-                .toList();
+        return chosen.stream().filter(client -> !isLeftOut(client)).map(this::live).toList();
+    }
+
+    boolean isLeftOut(ClientModel client) {
+        return leftOut.contains(client.id);
     }
 
     /** Waits until each site that runs has all backups and WAL. */

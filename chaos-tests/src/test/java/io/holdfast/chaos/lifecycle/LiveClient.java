@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The machines and agents of one client. Embedded agents share a file system, so of two machines
- * with files only one runs, and its folder is moved to the source's path. Two database machines run
- * side by side, each with its own server.
+ * whose source is a path only one runs, and its disk is moved to that path. Database servers run
+ * side by side, each in its own folder.
  */
 final class LiveClient {
     private static final Instant IMPORTS_BEFORE = Instant.parse("2024-01-01T00:00:00Z");
@@ -37,6 +37,12 @@ final class LiveClient {
 
     /** The name at the last enrolment, which the agents' folders keep. */
     private String enrolledAs;
+
+    /** The machine whose disk is at the source's path. */
+    private Site mounted = Site.LOCAL;
+
+    /** The id of the last restore, run or undo. */
+    private String undoable = "";
 
     private Instant nextBackup = Instant.EPOCH;
     private @Nullable Instant unshippedCommit;
@@ -55,6 +61,11 @@ final class LiveClient {
         return name;
     }
 
+    /** Whether the model has a backup of this id. */
+    boolean isModelled(String id) {
+        return stored.values().stream().anyMatch(backup -> backup.id().equals(id));
+    }
+
     String idOf(Backup backup) {
         return stored.get(backup).id();
     }
@@ -64,23 +75,37 @@ final class LiveClient {
     }
 
     String source() {
-        return kind.source(folder());
+        return kind.source(folderOf(mounted));
     }
 
     /** The words by which a restore asks for the newest data. */
-    List<String> latest() {
-        String what = name + ":" + source();
-        return client.id.shipsWal() ? List.of(what, "--until", "latest") : List.of(what);
+    String latest() {
+        return name + ":" + source();
+    }
+
+    List<Site> machines() {
+        return client.id.hasStandIn() ? List.of(Site.values()) : List.of(Site.LOCAL);
     }
 
     Path folder() {
-        return client.id.shipsWal()
-                ? folderOf(client.machine())
-                : cluster.folder.resolve(client.id.toString());
+        return folderOf(client.machine());
     }
 
+    /** The source lies below the disk's root, since a backup notices whether a source is a mount point. */
     Path folderOf(Site machine) {
-        return cluster.folder.resolve(client.id + "-" + machine);
+        return takesTurns() ? diskOf(machine).resolve("source") : diskOf(machine);
+    }
+
+    /** Whether the client's two machines have their source at the same path. */
+    boolean takesTurns() {
+        return client.id.hasStandIn() && !client.id.hasServers();
+    }
+
+    Path diskOf(Site machine) {
+        return cluster.folder.resolve(
+                machine == mounted && !client.id.hasServers()
+                        ? client.id.toString()
+                        : client.id + "-" + machine);
     }
 
     Path emptyScratchFolder() throws IOException {
@@ -89,7 +114,7 @@ final class LiveClient {
 
     private Path empty(Path folder) throws IOException {
         Commands.delete(folder);
-        Files.createDirectory(folder);
+        Files.createDirectories(folder);
         if (client.id.shipsWal()) {
             Commands.system("chown", "postgres", folder);
         }
@@ -98,8 +123,9 @@ final class LiveClient {
 
     void add() throws Exception {
         uninstall();
-        empty(folder());
-        servers.start(kind, folder());
+        for (Site machine : machines()) {
+            servers.start(kind, empty(folderOf(machine)));
+        }
         List<String> options =
                 new ArrayList<>(List.of("--address", cluster.newHost(Site.LOCAL) + ":3456"));
         if (client.id.hasStandIn()) {
@@ -117,7 +143,7 @@ final class LiveClient {
             createDatabases();
         }
         if (client.id.hasStandIn()) {
-            kind.write(Files.createDirectories(folderOf(Site.DR)), Data.INITIAL);
+            kind.write(folderOf(Site.DR), client.dataOf(Site.DR));
         }
         startAgent(Site.LOCAL);
     }
@@ -125,7 +151,7 @@ final class LiveClient {
     /** The stand-in's server is an old copy of the client's, as after a test of the runbook. */
     private void createDatabases() throws IOException {
         new Postgres(folderOf(Site.LOCAL)).create();
-        Commands.system("cp", "-a", folderOf(Site.LOCAL), folderOf(Site.DR));
+        Commands.system("cp", "-aT", folderOf(Site.LOCAL), folderOf(Site.DR));
         for (Site machine : Site.values()) {
             new Postgres(folderOf(machine)).start();
             Path settings =
@@ -174,7 +200,7 @@ final class LiveClient {
         if (!cluster.processes.aliveNames().contains("agent-" + agent(machine))) {
             installAgent(machine);
             servers.configure(
-                    kind, folder(), cluster.launch.programs().agentConfig(agent(machine)));
+                    kind, folderOf(machine), cluster.launch.programs().agentConfig(agent(machine)));
             cluster.launch.startAgent(agent(machine));
         }
     }
@@ -194,26 +220,36 @@ final class LiveClient {
         cluster.processes.discard(List.of("agent-" + agent(machine)));
     }
 
-    /** Starts the machine that the client's name now refers to. */
+    /** Starts the machine that the client's name now refers to. Only a PostgreSQL client's other machine goes on running. */
     void switchMachine() throws Exception {
         Site machine = client.machine();
         if (!client.id.shipsWal()) {
             stopAgent(machine.other());
-            Files.move(folder(), folderOf(machine.other()));
-            Files.move(folderOf(machine), folder());
+        }
+        if (takesTurns() && mounted != machine) {
+            stopAgent(machine);
+            Path path = diskOf(mounted);
+            Path parked = diskOf(machine);
+            mounted = machine;
+            Files.move(path, diskOf(machine.other()));
+            Files.move(parked, path);
         }
         startAgent(machine);
     }
 
-    void returnOldMachine() throws IOException {
+    void returnMachine(Site machine) throws IOException {
         if (client.id.shipsWal()) {
-            startAgent(Site.LOCAL);
+            startAgent(machine);
         }
     }
 
     /** Gives the machine the data that it has in the model. */
     void write() throws IOException {
-        kind.write(folder(), client.data());
+        write(client.machine());
+    }
+
+    void write(Site machine) throws IOException {
+        kind.write(folderOf(machine), client.dataOf(machine));
         expectWal();
     }
 
@@ -313,25 +349,60 @@ final class LiveClient {
             server.stop();
             Commands.delete(server.data());
         }
-        commands.eventually(
-                "restore",
-                latest(),
-                "--target",
-                kind.target(folder()),
-                client.id.hasFiles() ? List.of("--overwrite", "changed") : List.of());
-        requireData(folder(), Set.of(client.data()));
+        restore(kind.overwrite(folder()));
         if (client.id.shipsWal()) {
             server.start();
+        }
+        requireMachines();
+    }
+
+    /** @param written the data that the machine gets first */
+    void rollBack(Data written, String... options) throws Exception {
+        kind.write(folder(), written);
+        restore(
+                kind.overwrite(folder()),
+                client.id.hasFiles() ? List.of("--delete") : List.of(),
+                List.of(options));
+        requireMachines();
+    }
+
+    private void restore(Object... options) throws Exception {
+        noteUndoable(commands.eventually("restore", latest(), List.of(options), "--json").json());
+    }
+
+    void undo() throws Exception {
+        noteUndoable(commands.eventually("undo", undoable, "--json").json());
+        requireMachines();
+    }
+
+    /** @param result of a restore, a plan's run or an undo */
+    void noteUndoable(JsonNode result) {
+        undoable = result.findPath("id").asText();
+    }
+
+    /** Requires that each machine has the data that it has in the model. */
+    void requireMachines() throws IOException {
+        for (Site machine : machines()) {
+            if (client.isReadable(machine) && kind != SourceKind.LIBVIRT) {
+                require(
+                        "on the machine at " + machine + ", ",
+                        kind.readSource(folderOf(machine)),
+                        Set.of(client.dataOf(machine)));
+            }
         }
     }
 
     void requireData(Path restored, Set<Data> anyOf) throws IOException {
-        String contents = kind.read(restored);
+        require("", kind.read(restored), anyOf);
+    }
+
+    private void require(String where, String contents, Set<Data> anyOf) {
         Predicate<Data> matches = data -> kind.contents(data).equals(contents);
         if (anyOf.stream().noneMatch(matches)) {
             throw new AssertionError(
-                    "expected %s, but got %s"
+                    "%sexpected %s, but got %s"
                             .formatted(
+                                    where,
                                     anyOf.isEmpty() ? "a refusal" : Joiner.on(" or ").join(anyOf),
                                     client.versions().stream()
                                             .filter(matches)

@@ -22,6 +22,7 @@ import java.util.Set;
 /** The two nodes of a run on the test kit, and what the runbooks do to them. */
 final class LiveCluster implements AutoCloseable {
     static final String POLICY = "keep-35-days";
+    static final String HOLD_REASON = "lawsuit";
     private static final Duration SITE_PATIENCE = Duration.ofMinutes(2);
 
     final Path folder;
@@ -152,11 +153,17 @@ final class LiveCluster implements AutoCloseable {
         throw new AssertionError("'holdfast key check' accepts none of the passphrases");
     }
 
-    /** The ids of the holds in force, by the ids of their backups. */
+    /** The ids of the holds that the steps have placed, by the ids of their backups. */
     Map<String, String> holds() throws Exception {
+        return holds(true);
+    }
+
+    /** The holds that are in force, and were placed by the steps or else by the product. */
+    Map<String, String> holds(boolean bySteps) throws Exception {
         Map<String, String> holds = new HashMap<>();
         for (JsonNode hold : commands.eventually("hold", "list", "--json").json()) {
-            if (!hold.hasNonNull("until")) {
+            if (!hold.hasNonNull("until")
+                    && hold.path("reason").asText().equals(HOLD_REASON) == bySteps) {
                 holds.put(hold.path("piece").asText(), hold.path("id").asText());
             }
         }
@@ -204,8 +211,8 @@ final class LiveCluster implements AutoCloseable {
         processes.kill(List.of(site.node));
     }
 
-    void split() throws Exception {
-        stop(Site.DR);
+    void split(Site passive) throws Exception {
+        stop(passive);
         await("status", Map.of("replication", "ASYNC"));
     }
 
@@ -214,23 +221,26 @@ final class LiveCluster implements AutoCloseable {
         awaitProtected();
     }
 
-    void failOver() throws Exception {
-        if (!processes.isAlive(Site.DR.node)) {
-            launch.startServer(Site.DR.node);
+    void failOver(Site to) throws Exception {
+        if (!processes.isAlive(to.node)) {
+            launch.startServer(to.node);
         }
         await("status", Map.of("role", "STANDBY"));
-        commands.eventually("failover", "--force", "--yes", "--reason", "site lost");
+        commands.eventually("failover", "--site", to, "--force", "--yes", "--reason", "site lost");
         await("status", Map.of("role", "ACTIVE"));
         findPassphrase();
     }
 
-    /** Applies each change of the returned site that the cluster does not refuse, and finishes a rotation if the report asks. */
+    /**
+     * Applies each change of the returned site that the cluster does not refuse, and finishes a rotation if the report asks. In a
+     * conflict about the machine in service, the operator stays with the active site's.
+     */
     void reconcile() throws Exception {
         if (await("reconcile", Map.of("state", "DONE")).path("needsSignature").asBoolean()) {
             apply("--additive");
             for (JsonNode setting : commands.json("reconcile").path("settings")) {
-                if (Set.of("ADDITIVE", "CONFLICT")
-                        .contains(setting.path("classification").asText())) {
+                if (Set.of("ADDITIVE", "CONFLICT").contains(setting.path("classification").asText())
+                        && !setting.path("type").asText().equals("machines-in-service")) {
                     apply(setting.path("item").asText());
                 }
             }

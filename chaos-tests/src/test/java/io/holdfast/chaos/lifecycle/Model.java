@@ -17,14 +17,21 @@ final class Model {
         /** DR is active, and local is lost. */
         FAILED_OVER,
         /** Both sites run, and DR is active. */
-        RETURNED
+        RETURNED,
+        /** DR is active, and local learns nothing. */
+        CUT_OFF,
+        /** Local is active by force, knowing nothing of what DR did alone, and DR is lost. */
+        RETAKEN
     }
 
     /** Something that the cluster has recorded, such as a backup, hold or mark. */
     record Fact(int number) {}
 
     private final Map<Client, ClientModel> clients = new EnumMap<>(Client.class);
-    private final Set<Fact> onlyAtLocal = new HashSet<>();
+
+    /** The facts that a site has recorded while the other one learnt nothing. */
+    private final Set<Fact> unshared = new HashSet<>();
+
     private Phase phase = Phase.NORMAL;
     private int counter;
     @Nullable Fact lock;
@@ -53,15 +60,28 @@ final class Model {
         return is(Phase.NORMAL) || is(Phase.RETURNED);
     }
 
+    boolean isSplit() {
+        return is(Phase.SPLIT) || is(Phase.CUT_OFF);
+    }
+
+    private boolean hasLostSite() {
+        return is(Phase.FAILED_OVER) || is(Phase.RETAKEN);
+    }
+
     Site active() {
-        return is(Phase.NORMAL) || is(Phase.SPLIT) ? Site.LOCAL : Site.DR;
+        return is(Phase.NORMAL) || is(Phase.SPLIT) || is(Phase.RETAKEN) ? Site.LOCAL : Site.DR;
     }
 
     /** Sites that meet again keep the union of their facts. */
     void enter(Phase next) {
+        if (hasLostSite()) {
+            clients.values().forEach(ClientModel::takeBackLostSite);
+        }
         phase = next;
-        if (inSync()) {
-            onlyAtLocal.clear();
+        if (hasLostSite()) {
+            clients.values().forEach(ClientModel::loseSite);
+        } else if (inSync()) {
+            unshared.clear();
         }
     }
 
@@ -72,14 +92,14 @@ final class Model {
 
     Fact newFact() {
         Fact fact = new Fact(nextNumber());
-        if (is(Phase.SPLIT)) {
-            onlyAtLocal.add(fact);
+        if (isSplit()) {
+            unshared.add(fact);
         }
         return fact;
     }
 
     /** Whether the active site must know the fact. */
     boolean knows(@Nullable Fact fact) {
-        return fact != null && !(is(Phase.FAILED_OVER) && onlyAtLocal.contains(fact));
+        return fact != null && !(hasLostSite() && unshared.contains(fact));
     }
 }

@@ -50,7 +50,7 @@ class ModelTest {
 
     @Test
     void filesThatHaveNotGoneBackwardsConfirmTheirMachine() {
-        play("add:app failover restore:app return failback backup:app");
+        play("add:app failover plan:app return failback backup:app");
         assertThat(app.latest()).isEqualTo(only(app.data()));
     }
 
@@ -87,7 +87,53 @@ class ModelTest {
         Data clean = web.data();
         play(attack + " backup:web backup:web");
         assertThat(web.lastClean()).isEqualTo(only(clean));
-        assertThat(web.latest()).isEqualTo(only(web.data()));
+        assertThat(web.isRestorable()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"encrypt:web", "mark-bad:web", "encrypt:web backup:web"})
+    void theDefaultRestoreRefusesABadOrSuspectBackup(String attack) {
+        play("add:web " + attack);
+        assertThat(web.latest()).isEqualTo(ClientModel.Expected.REFUSAL);
+    }
+
+    @Test
+    void aWriteThatNoBackupHasMustBeSavedUntilItIsBackOrGivenUp() {
+        ClientModel wiki = model.client(Client.WIKI);
+        play("add:wiki roll-back:wiki");
+        assertThat(wiki.mustBeSaved()).hasSize(1);
+        play("undo:wiki");
+        assertThat(wiki.mustBeSaved()).isEmpty();
+        play("undo:wiki");
+        assertThat(wiki.mustBeSaved()).hasSize(1);
+        play("undo:wiki give-up:wiki");
+        assertThat(wiki.mustBeSaved()).isEmpty();
+    }
+
+    @Test
+    void plansMustSaveWhatOnlyOneMachineHas() {
+        play("add:app write:app failover plan:app");
+        assertThat(app.mustBeSaved()).as("the stand-in's own write").hasSize(1);
+        play("return home");
+        assertThat(app.mustBeSaved()).as("and the original's last one").hasSize(2);
+    }
+
+    @Test
+    void aLateBackupIsKeptUntilThePlanMakesTheOperatorReleaseIt() {
+        play("add:app split backup:app");
+        Backup late = app.history().getLast();
+        play("failover plan:app return backup:app backup:app");
+        assertThat(app.lateBackups()).containsExactly(late);
+        assertThat(app.kept()).contains(late);
+        play("home");
+        assertThat(app.kept()).doesNotContain(late);
+    }
+
+    @Test
+    void ofTwoMachinesInServiceTheActiveSitesStays() {
+        play("add:app failover return cut-off plan:app retake backup:app return-dr");
+        assertThat(app.latest()).isEqualTo(only(app.dataOf(Site.LOCAL)));
+        assertThat(app.lateBackups()).singleElement().matches(backup -> !backup.confirmed);
     }
 
     @Test

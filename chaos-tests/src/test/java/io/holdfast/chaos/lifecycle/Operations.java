@@ -5,9 +5,11 @@ import static io.holdfast.chaos.lifecycle.Operation.onClient;
 import static io.holdfast.chaos.lifecycle.Operation.onCluster;
 
 import io.holdfast.chaos.lifecycle.Model.Phase;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
@@ -17,11 +19,29 @@ import java.util.stream.Stream;
 /** Every operation: when it is possible, its effect on the model, and its commands. */
 final class Operations {
     static final List<Operation> ALL =
-            Stream.of(data(), protection(), clients(), keys(), sites())
+            Stream.of(data(), restores(), protection(), clients(), keys(), sites())
                     .flatMap(List::stream)
                     .toList();
 
+    /** The model does not say how other changes of two active sites are merged. */
+    private static final Set<String> WHILE_BOTH_CLAIM_SERVICE =
+            Set.of(
+                    "write",
+                    "backup",
+                    "backup-all",
+                    "hold",
+                    "restore",
+                    "plan",
+                    "confirm",
+                    "retake",
+                    "return-dr");
+
     private Operations() {}
+
+    static boolean isAllowed(Operation operation, Model model) {
+        return !(model.is(Phase.CUT_OFF) || model.is(Phase.RETAKEN))
+                || WHILE_BOTH_CLAIM_SERVICE.contains(operation.name());
+    }
 
     static Operation named(String name) {
         return ALL.stream()
@@ -39,7 +59,7 @@ final class Operations {
         return List.of(
                 onClient(
                         "write",
-                        8,
+                        9,
                         "add a file, row or block",
                         ClientModel::isUp,
                         client -> {
@@ -62,6 +82,10 @@ final class Operations {
                         "back up every client that runs",
                         _ -> true,
                         model -> {
+                            // Whether an unchanged dump confirms its machine depends on its bytes.
+                            model.clients().stream()
+                                    .filter(client -> client.id.isDump() && !client.isConfirmed())
+                                    .forEach(ClientModel::write);
                             Map<ClientModel, Backup> backups =
                                     model.clients().stream()
                                             .filter(ClientModel::isUp)
@@ -72,7 +96,12 @@ final class Operations {
                                     run.forEach(
                                             backups.keySet(),
                                             "backup",
-                                            live -> live.backUp(backups.get(live.client)));
+                                            live -> {
+                                                if (!live.client.isConfirmed()) {
+                                                    live.write();
+                                                }
+                                                live.backUp(backups.get(live.client));
+                                            });
                         }),
                 onClient(
                         "encrypt",
@@ -122,6 +151,48 @@ final class Operations {
                         client -> run -> run.checks.bareStore(run.live(client))));
     }
 
+    private static List<Operation> restores() {
+        return List.of(
+                onClient(
+                        "roll-back",
+                        9,
+                        "write, and restore the newest backup exactly over that",
+                        Operations::canRollBack,
+                        client -> {
+                            client.write();
+                            Data written = client.data();
+                            client.rollBack();
+                            return run -> run.live(client).rollBack(written);
+                        }),
+                onClient(
+                        "give-up",
+                        1,
+                        "the same with --no-undo",
+                        Operations::canRollBack,
+                        client -> {
+                            client.write();
+                            Data written = client.data();
+                            client.rollBackWithoutUndo();
+                            return run -> run.live(client).rollBack(written, "--no-undo");
+                        }),
+                onClient(
+                        "undo",
+                        8,
+                        "take back the client's last restore, plan or undo",
+                        ClientModel::canUndo,
+                        client -> {
+                            client.undo();
+                            return run -> run.live(client).undo();
+                        }));
+    }
+
+    private static boolean canRollBack(ClientModel client) {
+        return client.isUp()
+                && client.id.rollsBack()
+                && client.isConfirmed()
+                && client.isRestorable();
+    }
+
     private static List<Operation> protection() {
         return List.of(
                 onBackup(
@@ -151,7 +222,7 @@ final class Operations {
                                             "--piece",
                                             run.live(client).idOf(backup),
                                             "--reason",
-                                            "lawsuit");
+                                            LiveCluster.HOLD_REASON);
                         }),
                 onBackup(
                         "release",
@@ -176,6 +247,7 @@ final class Operations {
                                         && !client.wasAttacked()
                                         && !client.newest().equals(Optional.of(backup))
                                         && backup.hold == null
+                                        && !backup.late
                                         && client.model.lock == null,
                         (client, backup) -> {
                             backup.expired = true;
@@ -275,7 +347,7 @@ final class Operations {
                         "restore",
                         14,
                         "restore in place on a machine that has taken over, and back up",
-                        Operations::awaitsConfirmation,
+                        client -> awaitsConfirmation(client) && client.isRestorable(),
                         client -> {
                             client.restoreInPlace();
                             Backup backup = client.backUp();
@@ -291,6 +363,7 @@ final class Operations {
                         client ->
                                 client.isUp()
                                         && client.id.hasStandIn()
+                                        && !client.id.isDump()
                                         && client.isConfirmed()
                                         && !client.wasAttacked()
                                         && client.model.is(Phase.NORMAL),
@@ -311,18 +384,20 @@ final class Operations {
                         }),
                 onClient(
                         "plan",
-                        14,
+                        13,
                         "recover a machine that has taken over by a plan",
                         client ->
                                 client.exists()
                                         && !client.isConfirmed()
+                                        && client.isRestorable()
+                                        && !client.hasForeignWrites()
                                         && !client.model.is(Phase.SPLIT),
                         client -> {
+                            boolean stops = client.isStoppedByLateBackup(client.machine());
                             client.recoverByPlan();
                             Backup backup = client.backUp();
                             return run ->
-                                    new LiveStandIn(run.live(client), run.cluster)
-                                            .recoverByPlan(backup);
+                                    new LivePlan(run).recover(run.live(client), stops, backup);
                         }),
                 onClient(
                         "confirm",
@@ -410,16 +485,10 @@ final class Operations {
                         }),
                 onCluster(
                         "split",
-                        12,
+                        18,
                         "stop DR, so that only local learns of the next steps",
                         model -> model.is(Phase.NORMAL),
-                        model -> {
-                            model.enter(Phase.SPLIT);
-                            return run -> {
-                                run.awaitStored();
-                                run.cluster.split();
-                            };
-                        }),
+                        model -> split(model, Phase.SPLIT)),
                 onCluster(
                         "heal",
                         2,
@@ -431,30 +500,51 @@ final class Operations {
                         }),
                 disaster(
                         "failover",
-                        8,
+                        10,
                         "lose local with the clients that have stand-ins, and fail over",
-                        model -> model.active() == Site.LOCAL,
+                        model -> model.is(Phase.NORMAL) || model.is(Phase.SPLIT),
                         Phase.FAILED_OVER,
-                        run -> {
-                            run.forEachWithStandIn(live -> live.stopAgent(Site.LOCAL));
-                            run.cluster.stop(Site.LOCAL);
-                            run.forEachWithStandIn(LiveClient::switchMachine);
-                            run.cluster.failOver();
-                        }),
+                        run -> failOver(run, Site.DR)),
                 disaster(
                         "return",
-                        14,
+                        15,
                         "start local again, apply its changes, and sign the report",
                         model -> model.is(Phase.FAILED_OVER),
                         Phase.RETURNED,
-                        run -> {
-                            run.forEachWithStandIn(LiveClient::returnOldMachine);
-                            run.cluster.rejoin(Site.LOCAL);
-                            run.cluster.reconcile();
-                        }),
+                        run -> takeBack(run, Site.LOCAL)),
+                onCluster(
+                        "cut-off",
+                        11,
+                        "stop local while DR is active, so that only DR learns of the next steps",
+                        model -> model.is(Phase.RETURNED),
+                        model -> split(model, Phase.CUT_OFF)),
+                disaster(
+                        "retake",
+                        14,
+                        "lose DR, and force local, which was cut off, to be active as well",
+                        model -> model.is(Phase.CUT_OFF),
+                        Phase.RETAKEN,
+                        run -> failOver(run, Site.LOCAL)),
+                disaster(
+                        "return-dr",
+                        14,
+                        "start DR again, apply its changes, and sign the report",
+                        model -> model.is(Phase.RETAKEN),
+                        Phase.NORMAL,
+                        run -> takeBack(run, Site.DR)),
+                new Operation(
+                        "home",
+                        36,
+                        "move the clients that work at DR to local by a plan",
+                        Operation.Scope.DISASTER,
+                        (model, _) ->
+                                model.is(Phase.RETURNED)
+                                        && model.clients().stream()
+                                                .anyMatch(Operations::canMoveHome),
+                        (model, _) -> moveHome(model)),
                 disaster(
                         "failback",
-                        18,
+                        12,
                         "switch over to local",
                         model -> model.is(Phase.RETURNED),
                         Phase.NORMAL,
@@ -476,6 +566,52 @@ final class Operations {
                         model -> model.is(Phase.NORMAL) && !model.nodeMoved,
                         Phase.NORMAL,
                         run -> run.cluster.recover(true)));
+    }
+
+    private static Operation.Action split(Model model, Phase phase) {
+        model.enter(phase);
+        return run -> {
+            run.awaitStored();
+            run.cluster.split(model.active().other());
+        };
+    }
+
+    private static void failOver(LifecycleRun run, Site to) throws Exception {
+        run.forEachWithStandIn(live -> live.stopAgent(to.other()));
+        run.cluster.stop(to.other());
+        run.forEachWithStandIn(LiveClient::switchMachine);
+        run.cluster.failOver(to);
+    }
+
+    private static void takeBack(LifecycleRun run, Site lost) throws Exception {
+        run.forEachWithStandIn(live -> live.returnMachine(lost));
+        run.cluster.rejoin(lost);
+        run.cluster.reconcile();
+    }
+
+    private static boolean canMoveHome(ClientModel client) {
+        return client.id.hasStandIn()
+                && client.isConfirmed()
+                && client.isRestorable()
+                && !client.data().encrypted();
+    }
+
+    /** Each stand-in first takes a write that only the move's last backup saves. */
+    private static Operation.Action moveHome(Model model) {
+        List<ClientModel> moving =
+                model.clients().stream().filter(Operations::canMoveHome).toList();
+        moving.forEach(ClientModel::write);
+        Map<ClientModel, Backup> last =
+                moving.stream().collect(Collectors.toMap(client -> client, ClientModel::backUp));
+        model.enter(Phase.NORMAL);
+        List<LivePlan.Move> moves = new ArrayList<>();
+        for (ClientModel client : moving) {
+            boolean stops = client.isStoppedByLateBackup(Site.LOCAL);
+            client.recoverByPlan();
+            client.forgetRestore();
+            moves.add(new LivePlan.Move(client, stops, last.get(client), client.backUp()));
+        }
+        return run -> new LivePlan(run).moveHome(moves);
     }
 
     private static boolean awaitsConfirmation(ClientModel client) {

@@ -48,6 +48,12 @@ record Postgres(Path folder) {
                 .formatted(programs().resolve("pg_ctl"), data(), folder);
     }
 
+    /** A shell script that shuts the server down in order, if it runs. */
+    String shutdownScript() throws IOException {
+        return "#!/bin/sh\n[ -e %2$s/postmaster.pid ] || exit 0\nexec setpriv --reuid=postgres --regid=postgres --init-groups --reset-env %1$s stop -D %2$s -m fast\n"
+                .formatted(programs().resolve("pg_ctl"), data());
+    }
+
     private static Path programs() throws IOException {
         return Collections.max(MoreFiles.listFiles(VERSIONS)).resolve("bin");
     }

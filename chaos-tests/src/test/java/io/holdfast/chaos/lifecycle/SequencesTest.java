@@ -26,7 +26,7 @@ class SequencesTest {
     }
 
     @Test
-    void everyOperationIsDrawnAndTheDefaultRestoreAlwaysHasOneAnswer() {
+    void everyOperationIsDrawnAndTheDefaultRestoreNeverHasTwoAnswers() {
         Set<Operation> drawn = new HashSet<>();
         for (int seed = 0; seed < 200; seed++) {
             Model model = new Model();
@@ -36,7 +36,8 @@ class SequencesTest {
                 assertThat(model.clients())
                         .as("seed %d, %s", seed, step)
                         .allMatch(client ->
-                                client.latest().required() && client.latest().anyOf().size() == 1);
+                                client.latest().anyOf().size() <= 1
+                                        && (client.isRestorable() || client.wasAttacked()));
             }
         }
         assertThat(drawn).containsAll(Operations.ALL);

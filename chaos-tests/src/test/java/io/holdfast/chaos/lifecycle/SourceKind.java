@@ -45,6 +45,11 @@ enum SourceKind {
         }
 
         @Override
+        List<String> overwrite(Path folder) {
+            return List.of("--target", target(folder), "--overwrite", "changed");
+        }
+
+        @Override
         String contents(Data data) {
             return files(data).toString();
         }
@@ -71,11 +76,21 @@ enum SourceKind {
                     .map(SourceKind::randomBlock)
                     .collect(Collectors.joining());
         }
+
+        @Override
+        String trace(int write) {
+            return randomBlock(write).substring(0, 32);
+        }
     },
     SQLITE {
         @Override
         String source(Path folder) {
             return "sqlite://" + folder.resolve("wiki.db");
+        }
+
+        @Override
+        String target(Path folder) {
+            return source(folder) + "?trusted";
         }
 
         @Override
@@ -104,13 +119,23 @@ enum SourceKind {
         void write(Path folder, Data data) throws IOException {
             SourceServers.mariaDb(
                     folder,
-                    "CREATE TABLE IF NOT EXISTS crm.writes (n int PRIMARY KEY); INSERT IGNORE INTO crm.writes VALUES (%s)"
-                            .formatted(Joiner.on("), (").join(data.writes())));
+                    "CREATE TABLE IF NOT EXISTS crm.writes (n int PRIMARY KEY, note text); INSERT IGNORE INTO crm.writes VALUES "
+                            + rows(data));
+        }
+
+        @Override
+        List<String> overwrite(Path folder) {
+            return List.of("--target", source(folder) + "?trusted", "--overwrite");
+        }
+
+        @Override
+        String readSource(Path folder) throws IOException {
+            return SourceServers.mariaDb(folder, "USE crm; " + SELECT);
         }
 
         @Override
         String read(Path folder) throws IOException {
-            return Pattern.compile("\\((\\d+)\\)[,;]")
+            return Pattern.compile("\\((\\d+),'")
                     .matcher(Files.readString(folder.resolve("dump.sql")))
                     .results()
                     .map(row -> row.group(1))
@@ -206,6 +231,16 @@ enum SourceKind {
         String read(Path folder) throws IOException {
             return new Postgres(folder).queryStopped(SELECT);
         }
+
+        @Override
+        String readSource(Path folder) throws IOException {
+            return new Postgres(folder).sql(SELECT);
+        }
+
+        @Override
+        List<String> overwrite(Path folder) {
+            return List.of("--target", target(folder), "--until", "latest");
+        }
     };
 
     /** Twice as many as ransomware detection needs. */
@@ -213,7 +248,7 @@ enum SourceKind {
 
     private static final int GUEST_BLOCK = 16 << 10;
 
-    static final String SELECT = "SELECT n FROM writes ORDER BY n";
+    private static final String SELECT = "SELECT n FROM writes ORDER BY n";
 
     /** The value of {@code --source}. */
     abstract String source(Path folder);
@@ -223,10 +258,25 @@ enum SourceKind {
         return source(folder);
     }
 
+    /** The options of a restore over the source. */
+    List<String> overwrite(Path folder) {
+        return List.of("--target", target(folder), "--overwrite");
+    }
+
     abstract void write(Path folder, Data data) throws IOException;
 
     /** All bytes or rows of a restored copy. */
     abstract String read(Path folder) throws IOException;
+
+    /** As {@link #read}, of the source itself, while its server runs. */
+    String readSource(Path folder) throws IOException {
+        return read(folder);
+    }
+
+    /** Bytes that show a write in any form of its source: files, pages, a dump or a log. */
+    String trace(int write) {
+        return note(write);
+    }
 
     /** The result of {@link #read} for a true copy of this data. */
     String contents(Data data) {
@@ -234,13 +284,24 @@ enum SourceKind {
     }
 
     private static String insert(Data data) {
-        return "CREATE TABLE IF NOT EXISTS writes (n int PRIMARY KEY); INSERT INTO writes VALUES (%s) ON CONFLICT DO NOTHING"
-                .formatted(Joiner.on("), (").join(data.writes()));
+        return "CREATE TABLE IF NOT EXISTS writes (n int PRIMARY KEY, note text); INSERT INTO writes VALUES %s ON CONFLICT DO NOTHING"
+                .formatted(rows(data));
+    }
+
+    /** Each row has its note twice, since a page of a log may end within one. */
+    private static String rows(Data data) {
+        return data.writes().stream()
+                .map(write -> "(%d, '%s')".formatted(write, note(write).repeat(2)))
+                .collect(Collectors.joining(", "));
+    }
+
+    private static String note(int write) {
+        return "<write " + write + ">";
     }
 
     private static Map<String, String> files(Data data) {
         Map<String, String> files = new TreeMap<>();
-        data.writes().forEach(write -> files.put("note" + write + ".txt", "note " + write));
+        data.writes().forEach(write -> files.put("note" + write + ".txt", note(write)));
         for (int i = 0; i < DOCUMENTS; i++) {
             int number = data.edition() * DOCUMENTS + i;
             files.put(

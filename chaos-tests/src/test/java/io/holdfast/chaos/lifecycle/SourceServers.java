@@ -62,7 +62,7 @@ final class SourceServers {
                         .formatted(folder);
         Commands.system("sh", "-c", "mariadb-install-db " + options + " --skip-test-db");
         serve(
-                "mariadb",
+                "mariadb-" + folder.getFileName(),
                 "mariadbd %s --socket=%s --skip-networking --log-bin=bin --binlog-format=ROW"
                         .formatted(options, folder.resolve("socket")));
         Waits.await()
@@ -70,8 +70,9 @@ final class SourceServers {
                 .untilAsserted(() -> mariaDb(folder, "CREATE DATABASE crm"));
     }
 
-    static void mariaDb(Path folder, String sql) throws IOException {
-        Commands.system("mariadb", "--no-defaults", "-S", folder.resolve("socket"), "-e", sql);
+    static String mariaDb(Path folder, String sql) throws IOException {
+        return Commands.system(
+                "mariadb", "--no-defaults", "-NS", folder.resolve("socket"), "-e", sql);
     }
 
     static void guestIo(Path folder, String command) throws IOException {

@@ -24,7 +24,7 @@ record Step(Operation operation, @Nullable Client client) {
     }
 
     boolean isPossible(Model model) {
-        return operation.possible().test(model, client);
+        return Operations.isAllowed(operation, model) && operation.possible().test(model, client);
     }
 
     /** Changes the model, and returns the same change for the real cluster. */
