@@ -32,6 +32,12 @@ public record RestoreSpec(
         Optional<Instant> until,
         Optional<String> grant,
         Set<Flag> flags) {
+    /** The phase of a restore with {@link Flag#START} from the moment that its guest runs. */
+    public static final String GUEST_RUNNING_PHASE = "guest runs";
+
+    /** The param of the input of a plan's or a warm copy's restore. It names the client's source, which is written to its own place. */
+    public static final String SOURCE_PARAM = "of";
+
     private static final String OVERWRITE_KEY = "overwrite";
     private static final String FROM_KEY = "from";
     private static final String INCLUDE_KEY = "include";
@@ -73,7 +79,11 @@ public record RestoreSpec(
             return Letters.lower(name()).replace('_', '-');
         }
 
-        private Param param() {
+        public boolean isIn(Identifier output) {
+            return output.has(word());
+        }
+
+        public Param param() {
             return new Positional(word());
         }
     }

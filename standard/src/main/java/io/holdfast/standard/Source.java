@@ -3,6 +3,7 @@ package io.holdfast.standard;
 import io.holdfast.standard.Identifier.Param;
 import io.holdfast.standard.Identifier.Param.KeyValue;
 import io.holdfast.standard.Identifier.Param.Positional;
+import io.holdfast.standard.RestoreSpec.Flag;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -68,8 +69,8 @@ public record Source(String method, String what, List<Param> params) {
                     "dry-run",
                     "numeric-owners",
                     "unprivileged",
-                    RestoreSpec.Flag.NO_UNDO.word(),
-                    RestoreFlags.IN_PLACE);
+                    Flag.NO_UNDO.word(),
+                    Flag.IN_PLACE.word());
 
     /** The parameters that a node adds to the output of any restore. A trailing colon marks a key. */
     private static final Set<String> RESTORE_OPTIONS =
@@ -78,11 +79,11 @@ public record Source(String method, String what, List<Param> params) {
                     "include:",
                     "without:",
                     "grant:",
-                    RestoreFlags.IN_PLACE,
-                    RestoreFlags.DELETE,
-                    RestoreFlags.WARM,
-                    RestoreFlags.GUARDED,
-                    RestoreSpec.Flag.NO_UNDO.word(),
+                    Flag.IN_PLACE.word(),
+                    Flag.DELETE.word(),
+                    Flag.WARM.word(),
+                    Flag.GUARDED.word(),
+                    Flag.NO_UNDO.word(),
                     "overwrite",
                     "overwrite:",
                     "dry-run",

@@ -15,6 +15,7 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.common.ErrorText;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -160,7 +161,7 @@ record SystemRestore(Method.Restore restore, RescueSystem system, Method files, 
                                 new Identifier(
                                         restore.output().endpoint(),
                                         "WRITE",
-                                        List.of(Identifier.positional("numeric-owners")),
+                                        List.of(Flag.NUMERIC_OWNERS.param()),
                                         target),
                                 restore.job(),
                                 restore.piece(),

@@ -34,7 +34,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.UndoCopy;
@@ -288,7 +288,7 @@ final class JobTaskFactory {
         long orderNanos = System.nanoTime();
         JobTask work =
                 monitor -> {
-                    if (input.param(RestoreFlags.SOURCE_PARAM).isPresent()
+                    if (input.param(RestoreSpec.SOURCE_PARAM).isPresent()
                             && output.location().startsWith("/")) {
                         NetworkMounts.requireConfirmed(
                                 options.dataDir(),

@@ -12,7 +12,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.agent.service.AgentFixture;
 import io.holdfast.standard.EndReason;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -137,7 +137,7 @@ class GuestRecoveryIT extends LibvirtMachine {
                 host.restore(older, "libvirt://shop?start", ClientMachine::overwrite);
         assertWrites(1 << 20, started);
         assertThat(started.outcome.getTotals().getPhase())
-                .isEqualTo(RestoreFlags.GUEST_RUNNING_PHASE);
+                .isEqualTo(RestoreSpec.GUEST_RUNNING_PHASE);
         assertThat(sh("virsh domstate shop; virsh domblklist shop"))
                 .contains("running", "images/shop-vda.qcow2");
 
@@ -230,7 +230,7 @@ class GuestRecoveryIT extends LibvirtMachine {
         assertThat(complete(resumed).getMessage()).contains("keeping its writes");
         assertThat(resumed.progress)
                 .extracting(Progress::getPhase)
-                .contains(RestoreFlags.GUEST_RUNNING_PHASE);
+                .contains(RestoreSpec.GUEST_RUNNING_PHASE);
         assertThat(awaitHostName("app")).matches("boot2-good[1-9]\\d*-bad0");
         sh("qemu-img compare -U -f raw app.raw images/app-vdb.qcow2");
         assertThat(

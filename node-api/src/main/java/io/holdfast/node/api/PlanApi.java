@@ -34,7 +34,6 @@ public interface PlanApi {
     @Route("POST /plans/warm")
     WarmJobs warm(WarmRequest request);
 
-    /** The defaults keep an earlier implementation of {@link NodeApi} compiling. */
     /**
      * A request for a run.
      *

@@ -15,8 +15,8 @@ import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.TimeOptions;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
-import io.holdfast.standard.RestoreFlags;
 import io.holdfast.standard.RestoreSpec;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.WalSource;
@@ -305,8 +305,8 @@ public final class RestoreCommand extends ApiCommand {
         }
         Source guest = Source.parse(into);
         List<Identifier.Param> params = new ArrayList<>(guest.params());
-        params.remove(Identifier.positional(RestoreFlags.START));
-        params.add(Identifier.positional(RestoreFlags.START));
+        params.remove(Flag.START.param());
+        params.add(Flag.START.param());
         return new Source(guest.method(), guest.what(), params).toString();
     }
 

@@ -6,7 +6,7 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
     @Override
     public Parameters targetParameters() {
         return StreamMethod.restoreParameters(
-                List.of(RestoreUndoLog.SKIP_FAILED, RestoreFlags.WARM),
+                List.of(RestoreUndoLog.SKIP_FAILED, Flag.WARM.word()),
                 List.of(
                         "server",
                         PitrLogs.UNTIL_PARAM,
@@ -67,8 +67,7 @@ record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
             throw RpcErrors.refused(
                     "Refused output " + output + ": it names two servers", "Omit server:");
         }
-        if (output.has(RestoreFlags.WARM)
-                && output.param(PgBaseRestore.TABLESPACES_PARAM).isPresent()) {
+        if (Flag.WARM.isIn(output) && output.param(PgBaseRestore.TABLESPACES_PARAM).isPresent()) {
             throw RpcErrors.refused(
                     "Refused output "
                             + output
@@ -107,7 +106,7 @@ record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
                     "Refused output " + output + ": it names neither a server nor a new folder",
                     "Name one, as in: --target pgbase://main or --target pgbase:///var/lib/postgresql/restored");
         }
-        if (output.has(RestoreFlags.WARM)) {
+        if (Flag.WARM.isIn(output)) {
             throw RpcErrors.refused(
                     "Refused output " + output + ": a warm copy is kept in a server's own folder",
                     "Name the server, as in: --target 'pgbase://main?warm'");

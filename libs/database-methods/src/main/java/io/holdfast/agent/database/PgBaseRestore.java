@@ -5,7 +5,7 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.ExternalProgram;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec.Flag;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -43,7 +43,7 @@ final class PgBaseRestore {
 
     PgBaseRestore(DatabaseConnectionConfig server, Identifier output, StoredDump stored, Path path)
             throws IOException {
-        this.staysWarm = output.has(RestoreFlags.WARM);
+        this.staysWarm = Flag.WARM.isIn(output);
         this.output = output;
         this.stored = stored;
         this.until = PitrLogs.targetTime(output);

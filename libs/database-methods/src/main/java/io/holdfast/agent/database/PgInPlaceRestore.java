@@ -5,7 +5,7 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec.Flag;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * One restore into a server's own data folder. With {@link RestoreFlags#WARM} it leaves a copy that stays in recovery; without, it
+ * One restore into a server's own data folder. With {@link Flag#WARM} it leaves a copy that stays in recovery; without, it
  * promotes that copy, or a new one.
  *
  * <p>A folder is the copy as long as its {@link PgStartGuard} has the record's token. The record's {@link PgReplayGoal} is saved after
@@ -62,7 +62,7 @@ final class PgInPlaceRestore {
         this.stored = stored;
         this.piece = piece;
         this.record = record;
-        this.staysWarm = output.has(RestoreFlags.WARM);
+        this.staysWarm = Flag.WARM.isIn(output);
         this.order = piece + until.map(moment -> "@" + moment).orElse("");
         this.folder =
                 PgServerFolder.locate(output.location(), server, PitrLogs.baseDump(stored, until));
@@ -96,7 +96,7 @@ final class PgInPlaceRestore {
                         .isPresent()) {
             throw JobFailed.refusal(
                     "A warm copy needs a backup of PostgreSQL %d or later; nothing was restored. Restore it without '%s' when it is needed"
-                            .formatted(OLDEST_WARM_VERSION, RestoreFlags.WARM));
+                            .formatted(OLDEST_WARM_VERSION, Flag.WARM.word()));
         }
         restore.checkPrograms();
         if (!stored.dryRun()) {

@@ -9,7 +9,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Adds the flag {@link RestoreFlags#TEST} to a database method's targets. Such a restore loads the dump into a scratch server, and
+ * Adds the flag {@link Flag#TEST} to a database method's targets. Such a restore loads the dump into a scratch server, and
  * never reaches the target. The sandbox confines the dump, so it need not be trusted.
  *
  * @param home the agent's folder
@@ -40,7 +40,7 @@ record ScratchTestMethod(StreamMethod method, Path home) implements StreamMethod
 
     @Override
     public Parameters targetParameters() {
-        return method.targetParameters().and(List.of(RestoreFlags.TEST), List.of());
+        return method.targetParameters().and(List.of(Flag.TEST.word()), List.of());
     }
 
     @Override
@@ -66,7 +66,7 @@ record ScratchTestMethod(StreamMethod method, Path home) implements StreamMethod
     @Override
     public Transfer target(Restore restore) {
         Transfer real = method.target(restore); // also validates the order of a test
-        if (!restore.output().has(RestoreFlags.TEST)) {
+        if (!Flag.TEST.isIn(restore.output())) {
             return real;
         }
         return (storage, monitor) -> {

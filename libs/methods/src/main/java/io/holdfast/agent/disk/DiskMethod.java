@@ -11,7 +11,7 @@ import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,8 +47,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
     @Override
     public Parameters targetParameters() {
         return StreamMethod.restoreParameters(
-                List.of(RestoreFlags.WARM, RestoreFlags.GUARDED),
-                List.of(FORMAT_PARAM, DISK_PARAM));
+                List.of(Flag.WARM.word(), Flag.GUARDED.word()), List.of(FORMAT_PARAM, DISK_PARAM));
     }
 
     private QemuImage image(Identifier identifier) {
@@ -167,7 +166,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
     private String restore(
             StoredDump stored, String stream, QemuImage image, WarmDisks warm, Identifier output)
             throws IOException {
-        boolean follows = output.has(RestoreFlags.WARM);
+        boolean follows = Flag.WARM.isIn(output);
         requireTrustedSymlinks(image.path());
         boolean exists = Files.exists(image.path());
         Path path = exists ? image.path().toRealPath() : image.path();
@@ -185,7 +184,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         if (follows || warm.isRecorded()) {
             QemuImage.requirePrograms(image.format());
             warm.inspect(DISK_PARAM, stream, new QemuImage(path, image.format()));
-            if (output.has(RestoreFlags.GUARDED)) {
+            if (Flag.GUARDED.isIn(output)) {
                 warm.requireOwn(false);
             }
             if (follows || warm.isUsable()) {

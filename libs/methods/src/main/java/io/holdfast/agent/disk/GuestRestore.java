@@ -7,7 +7,8 @@ import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec;
+import io.holdfast.standard.RestoreSpec.Flag;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -121,7 +122,7 @@ record GuestRestore(
     /** @param output has the flags */
     String run(Identifier output) throws IOException {
         boolean defineGuest = !output.has(NO_DEFINE_FLAG);
-        boolean start = output.has(RestoreFlags.START);
+        boolean start = Flag.START.isIn(output);
         stored.requireTrusted("A guest's definition can give it any file or device of its host");
         GuestDefinition guest = definition(stored);
         Optional<String> existing = host.findGuestUuid(name);
@@ -255,7 +256,7 @@ record GuestRestore(
                     "Guest %s is restored, but does not start. Correct that, and run: virsh start '%s'. %s"
                             .formatted(name, name, ErrorText.of(e)));
         }
-        stored.monitor().phase(RestoreFlags.GUEST_RUNNING_PHASE);
+        stored.monitor().phase(RestoreSpec.GUEST_RUNNING_PHASE);
     }
 
     private String nextStepHint(boolean isDefined, boolean isStarted, Path xml) {

@@ -8,7 +8,7 @@ import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourcePattern;
 import io.holdfast.transport.wire.RpcErrors;
@@ -54,9 +54,9 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
                 List.of(
                         GuestRestore.ADAPT_FLAG,
                         GuestRestore.NO_DEFINE_FLAG,
-                        RestoreFlags.WARM,
-                        RestoreFlags.START,
-                        RestoreFlags.TEST),
+                        Flag.WARM.word(),
+                        Flag.START.word(),
+                        Flag.TEST.word()),
                 List.of(SKIP_PARAM, CHECKPOINTS_PARAM, FOLDER_PARAM));
     }
 
@@ -137,9 +137,9 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
         }
         List<String> modes =
                 Stream.of(
-                                RestoreFlags.WARM,
-                                RestoreFlags.START,
-                                RestoreFlags.TEST,
+                                Flag.WARM.word(),
+                                Flag.START.word(),
+                                Flag.TEST.word(),
                                 GuestRestore.NO_DEFINE_FLAG)
                         .filter(output::has)
                         .toList();
@@ -159,7 +159,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
             StoredDump stored, String name, Optional<Path> chosenFolder, Identifier output)
             throws IOException {
         LibvirtHost host = new LibvirtHost(home);
-        if (output.has(RestoreFlags.TEST)) {
+        if (Flag.TEST.isIn(output)) {
             return new BootTest(home, host, stored, name, chosenFolder.orElse(host.imageFolder()))
                     .run(output.has(GuestRestore.ADAPT_FLAG));
         }
@@ -178,7 +178,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
                             .orElse(host.imageFolder());
             ImageRestorer.removeLeftovers(stored, home, output, folder);
             GuestRestore restore = new GuestRestore(host, home, stored, name, folder, warm);
-            return output.has(RestoreFlags.WARM) ? restore.follow() : restore.run(output);
+            return Flag.WARM.isIn(output) ? restore.follow() : restore.run(output);
         }
     }
 

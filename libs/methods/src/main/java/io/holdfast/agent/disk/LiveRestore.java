@@ -5,7 +5,7 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.common.ErrorText;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -138,7 +138,7 @@ final class LiveRestore {
     private LibvirtHost.Activity keepRunning() throws IOException {
         LibvirtHost.Activity activity = host.activity(uuid);
         switch (activity) {
-            case RUNNING -> monitor.phase(RestoreFlags.GUEST_RUNNING_PHASE);
+            case RUNNING -> monitor.phase(RestoreSpec.GUEST_RUNNING_PHASE);
             case PAUSED_BY_IO_ERROR -> {
                 var _ = host.tryVirsh("resume", uuid);
             }

@@ -13,7 +13,7 @@ import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Source;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
@@ -35,11 +35,6 @@ import java.util.stream.Stream;
  */
 public final class FilesMethod implements Method {
     private static final String ONE_FILE_SYSTEM_FLAG = "one-file-system";
-
-    /** For a restore from a rescue system, whose users are not those of the disk that it fills. */
-    private static final String NUMERIC_OWNERS_FLAG = "numeric-owners";
-
-    private static final String UNPRIVILEGED_FLAG = "unprivileged";
 
     /** A repeatable parameter that limits the backup to a path below the input's location. */
     private static final String SOURCE_PARAM = "source";
@@ -83,13 +78,13 @@ public final class FilesMethod implements Method {
         return new Parameters(
                 List.of(
                         "overwrite",
-                        "dry-run",
-                        NUMERIC_OWNERS_FLAG,
-                        UNPRIVILEGED_FLAG,
-                        RestoreFlags.DELETE,
-                        RestoreFlags.WARM,
-                        RestoreFlags.GUARDED,
-                        RestoreFlags.IN_PLACE),
+                        Flag.DRY_RUN.word(),
+                        Flag.NUMERIC_OWNERS.word(),
+                        Flag.UNPRIVILEGED.word(),
+                        Flag.DELETE.word(),
+                        Flag.WARM.word(),
+                        Flag.GUARDED.word(),
+                        Flag.IN_PLACE.word()),
                 List.of("overwrite", "from", "include", "without", "copy", "program"));
     }
 
@@ -201,7 +196,7 @@ public final class FilesMethod implements Method {
         TargetSync.Mode mode = syncMode(output, overwrite);
         return (storage, monitor) -> {
             String folder =
-                    output.has(RestoreFlags.IN_PLACE) && isSingleFile(restore, storage)
+                    Flag.IN_PLACE.isIn(output) && isSingleFile(restore, storage)
                             ? RestoreRoot.normalize(target.replaceFirst("[^/]+/*$", ""))
                             : target;
             RestoreJob.Spec spec =
@@ -213,8 +208,8 @@ public final class FilesMethod implements Method {
                             order.getFrom(),
                             order.getIncludeList(),
                             mode.isWarm() ? Overwrite.CHANGED : overwrite,
-                            output.has(NUMERIC_OWNERS_FLAG),
-                            output.has(UNPRIVILEGED_FLAG),
+                            Flag.NUMERIC_OWNERS.isIn(output),
+                            Flag.UNPRIVILEGED.isIn(output),
                             isForeign(order),
                             workers);
             // The folder for owners' copies is an administrator's choice, and nothing else is
@@ -278,15 +273,15 @@ public final class FilesMethod implements Method {
     }
 
     private static TargetSync.Mode syncMode(Identifier output, Overwrite overwrite) {
-        if (output.has(RestoreFlags.WARM)) {
+        if (Flag.WARM.isIn(output)) {
             return overwrite == Overwrite.ALWAYS
                     ? TargetSync.Mode.WARM_OVERWRITE
                     : TargetSync.Mode.WARM;
         }
-        if (!output.has(RestoreFlags.DELETE)) {
+        if (!Flag.DELETE.isIn(output)) {
             return TargetSync.Mode.ADD;
         }
-        return output.has(RestoreFlags.GUARDED) ? TargetSync.Mode.GUARDED : TargetSync.Mode.DELETE;
+        return Flag.GUARDED.isIn(output) ? TargetSync.Mode.GUARDED : TargetSync.Mode.DELETE;
     }
 
     private static boolean isSingleFile(Restore restore, JobStorage storage) throws IOException {

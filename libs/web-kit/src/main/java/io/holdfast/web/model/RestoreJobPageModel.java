@@ -3,6 +3,7 @@ package io.holdfast.web.model;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.JobView;
 import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.web.page.PageFormat;
 import java.util.Comparator;
 import java.util.List;
@@ -73,7 +74,7 @@ public record RestoreJobPageModel(
     }
 
     public boolean isDryRun() {
-        return RestorePlan.outputIdentifier(job).has("dry-run");
+        return Flag.DRY_RUN.isIn(RestorePlan.outputIdentifier(job));
     }
 
     public boolean isRunning() {

@@ -5,7 +5,7 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Source;
 import io.holdfast.web.page.PageLinks;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ public record RestorePlan(
                 job.clientName(),
                 Source.place(output),
                 Overwrite.of(output),
-                output.has(RestoreFlags.DELETE));
+                Flag.DELETE.isIn(output));
     }
 
     static Identifier outputIdentifier(JobView job) {

@@ -5,6 +5,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.web.page.PageLinks;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -37,16 +38,13 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
 
     /** Rebuilds the selection from a restore job's output identifier. */
     static RestoreSelection of(PieceView piece, Identifier output) {
-        String folder =
-                output.param("from").map(from -> join(piece.root(), from)).orElse(piece.root());
+        RestoreSpec spec = RestoreSpec.of(output);
+        String folder = spec.from().isEmpty() ? piece.root() : join(piece.root(), spec.from());
         return new RestoreSelection(
                 piece,
                 folder,
-                output.params().stream()
-                        .filter(param ->
-                                param instanceof Identifier.Param.KeyValue pair
-                                        && pair.key().equals("include"))
-                        .map(param -> relativize(folder, join(piece.root(), param.value())))
+                spec.include().stream()
+                        .map(path -> relativize(folder, join(piece.root(), path)))
                         .toList());
     }
 

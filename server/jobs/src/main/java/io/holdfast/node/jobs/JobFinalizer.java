@@ -31,7 +31,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TagRule;
 import io.holdfast.standard.TimeSpan;
@@ -97,7 +97,7 @@ final class JobFinalizer {
                         : withSourceWarnings(job, noted, shrunk);
         progressTracker.recordOutcome(
                 job.id(),
-                job.level().equals(RestoreFlags.TEST)
+                job.level().equals(Flag.TEST.word())
                         ? outcome
                         : outcome.toBuilder().clearScreen().build());
         JobState state =

@@ -15,7 +15,6 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
-import io.holdfast.standard.RestoreFlags;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
@@ -155,7 +154,7 @@ public final class UndoPlanner {
                                 Stream.concat(
                                                 InPlaceRestores.sourcesConfirmedBy(restore),
                                                 JobPlanner.input(restore)
-                                                        .param(RestoreFlags.SOURCE_PARAM)
+                                                        .param(RestoreSpec.SOURCE_PARAM)
                                                         .stream())
                                         .toList(),
                                 JobMachine.siteOf(restore, queries),

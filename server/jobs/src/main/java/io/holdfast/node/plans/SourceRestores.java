@@ -14,7 +14,6 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
-import io.holdfast.standard.RestoreFlags;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
@@ -137,24 +136,22 @@ final class SourceRestores {
                         client,
                         spec.withPaths(from, List.of()).withUntil(point.until()),
                         id);
-        job =
-                JobPlanner.withInputParam(
-                        job, Identifier.keyValue(RestoreFlags.SOURCE_PARAM, source));
+        job = JobPlanner.withInputParam(job, Identifier.keyValue(RestoreSpec.SOURCE_PARAM, source));
         if (machine != MachinesInService.addressedMachine(client.view(), queries.activeSite())) {
             job = JobMachine.restoreOnOtherMachine(job);
         }
         String level =
                 spec.has(Flag.WARM)
-                        ? RestoreFlags.WARM
-                        : spec.has(Flag.TEST) ? RestoreFlags.TEST : "";
+                        ? Flag.WARM.word()
+                        : spec.has(Flag.TEST) ? Flag.TEST.word() : "";
         return new StateCommand.JobOpened(job, "restore", client.id(), level);
     }
 
     /** Whether a job updates a warm copy of this source. */
     static boolean isWarmUpdateOf(JobRecord job, String source) {
-        if (!job.isRestore() || !job.level().equals(RestoreFlags.WARM)) {
+        if (!job.isRestore() || !job.level().equals(Flag.WARM.word())) {
             return false;
         }
-        return JobPlanner.input(job).param(RestoreFlags.SOURCE_PARAM).equals(Optional.of(source));
+        return JobPlanner.input(job).param(RestoreSpec.SOURCE_PARAM).equals(Optional.of(source));
     }
 }

@@ -33,7 +33,6 @@ import io.holdfast.standard.Deed;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Micros;
-import io.holdfast.standard.RestoreFlags;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
@@ -433,7 +432,7 @@ final class TaskWorker {
                             .viewFromMemory(id)
                             .progress()
                             .getPhase()
-                            .equals(RestoreFlags.GUEST_RUNNING_PHASE)) {
+                            .equals(RestoreSpec.GUEST_RUNNING_PHASE)) {
                 report(TaskState.COPYING, "The guest runs, and its disks are being copied");
             }
             sleep(POLL_INTERVAL);

@@ -22,7 +22,7 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Micros;
-import io.holdfast.standard.RestoreFlags;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.util.List;
@@ -152,7 +152,7 @@ public final class WarmCopies {
     boolean isUpdating() {
         return jobs.stream()
                 .anyMatch(job ->
-                        job.state() == JobState.OPEN && job.level().equals(RestoreFlags.WARM));
+                        job.state() == JobState.OPEN && job.level().equals(Flag.WARM.word()));
     }
 
     /** The backup to apply now, if any. */

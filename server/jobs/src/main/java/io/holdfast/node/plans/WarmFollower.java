@@ -5,8 +5,8 @@ import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.standard.RestoreFlags;
 import io.holdfast.standard.RestoreSpec;
+import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -37,7 +37,7 @@ public final class WarmFollower {
         long free =
                 MAX_OPEN_UPDATES
                         - state.openJobs().stream()
-                                .filter(job -> job.level().equals(RestoreFlags.WARM))
+                                .filter(job -> job.level().equals(Flag.WARM.word()))
                                 .count();
         if (free <= 0
                 || queries.activeSite() != Site.LOCAL
