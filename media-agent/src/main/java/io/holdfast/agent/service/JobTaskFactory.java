@@ -288,11 +288,14 @@ final class JobTaskFactory {
         long orderNanos = System.nanoTime();
         JobTask work =
                 monitor -> {
-                    if (input.param(RestoreSpec.SOURCE_PARAM).isPresent()
-                            && output.location().startsWith("/")) {
-                        NetworkMounts.requireConfirmed(
-                                options.dataDir(),
-                                PathBytes.path(output.location().getBytes(StandardCharsets.UTF_8)));
+                    if (input.param(RestoreSpec.SOURCE_PARAM).isPresent()) {
+                        monitor.guardTargets(target ->
+                                NetworkMounts.requireConfirmed(options.dataDir(), target));
+                        if (output.location().startsWith("/")) {
+                            monitor.checkTarget(
+                                    PathBytes.path(
+                                            output.location().getBytes(StandardCharsets.UTF_8)));
+                        }
                     }
                     try (RemoteStorage session =
                             RemoteStorage.open(

@@ -14,11 +14,13 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Source;
 import io.holdfast.transport.auth.JobTickets;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -165,6 +167,25 @@ final class ClientMachine implements AutoCloseable {
 
     AgentFixture.Run restore(Backup backup, String target) {
         return restore(backup, target, _ -> {});
+    }
+
+    /** Restores as a plan does, while a folder is the network mount {@code nas:/export}, whose server is away. */
+    AgentFixture.Run restoreByPlanOnMount(Backup backup, String target, String folder)
+            throws IOException {
+        JobOrder order = restoreOrder(backup, target, ClientMachine::overwrite);
+        Identifier input = Identifier.parse(order.getInput());
+        List<Identifier.Param> params = new ArrayList<>(input.params());
+        params.add(Identifier.keyValue(RestoreSpec.SOURCE_PARAM, target));
+        Identifier ofPlan =
+                new Identifier(input.endpoint(), input.method(), params, input.location());
+        sh(
+                "mkdir -p %1$s; mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 nas:/export %1$s 3<>/dev/fuse"
+                        .formatted(folder));
+        try {
+            return fixture.run(order.toBuilder().setInput(ofPlan.toString()).build());
+        } finally {
+            sh("umount -l " + folder);
+        }
     }
 
     /** Runs a step of the shell again and again, from its second time until the answer is closed. */

@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.imageio.ImageIO;
 import org.junit.jupiter.api.AfterEach;
@@ -86,6 +87,22 @@ class GuestRecoveryIT extends LibvirtMachine {
 
         complete(host.restore(older, disk("loop-lv"), ClientMachine::overwrite));
         sh("cmp -n 2M lv.old loop-lv");
+    }
+
+    @Test
+    void aPlanLeavesDisksOnANetworkMountAlone() throws Exception {
+        guest("shared", BIOS, "");
+        Backup backup = host.backup("libvirt://shared").complete();
+        sh(
+                "virsh destroy shared; virsh dumpxml shared | sed s,/shared.qcow2,/nas/shared.qcow2, >shared.xml; virsh define shared.xml");
+
+        for (String target :
+                List.of(
+                        "libvirt://shared?trusted",
+                        "libvirt://other?warm,folder:" + host.dir.resolve("nas"))) {
+            assertThat(failed(host.restoreByPlanOnMount(backup, target, "nas")))
+                    .contains("is the network mount nas:/export");
+        }
     }
 
     @Test

@@ -108,6 +108,20 @@ class PgWarmCopyIT extends WalServers {
         }
     }
 
+    @Test
+    void aPlanLeavesAFolderWithANetworkMountAlone() throws Exception {
+        try (var server = server(DEBIAN, "1GB")) {
+            StandIn standIn = StandIn.of(server, DEBIAN);
+            assertThat(
+                            failed(
+                                    client.restoreByPlanOnMount(
+                                            base(server),
+                                            standIn.target(""),
+                                            standIn.folder() + "/pg_wal")))
+                    .contains("is the network mount nas:/export");
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {OLDEST_SHIPPING, DEBIAN, NEWEST})
     void theCopyFollowsByWalAloneAndIsHandedOver(String version) throws Exception {

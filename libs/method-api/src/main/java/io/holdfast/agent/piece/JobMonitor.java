@@ -10,6 +10,7 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.common.PathEscaper;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -39,6 +40,11 @@ public final class JobMonitor {
     public interface Disk {
         /** Checks the free space now, and returns whether writing {@code pendingBytes} more would leave too little. */
         boolean isFull(long pendingBytes) throws IOException;
+    }
+
+    /** Refuses a file or folder that a restore must not write, with all that is in it. */
+    public interface TargetGuard {
+        void check(Path target) throws IOException;
     }
 
     /** The maximum length of a log line's path or message; above Linux's PATH_MAX. */
@@ -82,6 +88,7 @@ public final class JobMonitor {
     private volatile long maxEntries = Long.MAX_VALUE;
     private volatile long maxDiskBytes = Long.MAX_VALUE;
     private volatile Disk disk = _ -> false;
+    private volatile TargetGuard targetGuard = _ -> {};
     private volatile Duration outputTimeout = NO_LIMIT;
     private long entryCount;
     private volatile long bytesAtDiskCheck;
@@ -163,6 +170,15 @@ public final class JobMonitor {
     public void allowRoom(long bytes, Disk watched) {
         disk = watched;
         allowRoom(bytes);
+    }
+
+    public void guardTargets(TargetGuard guard) {
+        targetGuard = guard;
+    }
+
+    /** A method whose output is no path calls this for each place that it has found, before it writes. */
+    public void checkTarget(Path target) throws IOException {
+        targetGuard.check(target);
     }
 
     /** Returns the disk space limit set by {@link #allowRoom}, in bytes. */

@@ -42,6 +42,14 @@ record FormerGuest(LibvirtHost host, UndoFolder folder, Map<String, String> note
                         Map.of(
                                 DEFINITION,
                                 host.virsh("dumpxml", uuid, "--inactive", "--security-info")));
+        // The former disks are deleted in time, which another host that shares them would not
+        // survive.
+        for (GuestDefinition.Disk disk : former.definition().disks()) {
+            Optional<Path> file = former.pathOf(disk);
+            if (file.isPresent()) {
+                stored.monitor().checkTarget(file.get());
+            }
+        }
         if (!stored.dryRun()) {
             former.save(Map.of());
         }

@@ -176,6 +176,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
                                             .filter(Files::isDirectory)
                                             .findFirst())
                             .orElse(host.imageFolder());
+            stored.monitor().checkTarget(folder.resolve(name)); // no subfolder is written
             ImageRestorer.removeLeftovers(stored, home, output, folder);
             GuestRestore restore = new GuestRestore(host, home, stored, name, folder, warm);
             return Flag.WARM.isIn(output) ? restore.follow() : restore.run(output);
