@@ -132,7 +132,6 @@ class SiteSwitchStepsTest {
                         TestCluster.FIRST, TestCluster.LOCAL_LINEAGE, "init"));
     }
 
-    /** The coordinator of the next failover must not find an empty log where a whole one was left. */
     /** An interrupted switchover goes on only if its node still knows that it holds the promise. */
     @Test
     void aPromiseThatCannotBeSavedLeavesTheStandingOne() throws Exception {
@@ -146,6 +145,7 @@ class SiteSwitchStepsTest {
         assertThat(actions.promisedTo()).isEqualTo("d1");
     }
 
+    /** The coordinator of the next failover must not find an empty log where a whole one was left. */
     @Test
     void aMemberThatWaitsForItsSeedShowsTheLineageBefore() throws Exception {
         seedFirst();
