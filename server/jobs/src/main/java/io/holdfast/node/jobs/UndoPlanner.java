@@ -74,7 +74,7 @@ public final class UndoPlanner {
     public static UUID derivedId(UUID from, String purpose) {
         UUID hash = StateQueries.idOf(purpose + "/" + from);
         return Uuid7.of(
-                Uuid7.epochMillis(from),
+                from.getMostSignificantBits() >>> 16, // a caller may have chosen any UUID
                 hash.getMostSignificantBits(),
                 hash.getLeastSignificantBits());
     }
