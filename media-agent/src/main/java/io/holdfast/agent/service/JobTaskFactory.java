@@ -290,11 +290,11 @@ final class JobTaskFactory {
                 monitor -> {
                     if (input.param(RestoreSpec.SOURCE_PARAM).isPresent()) {
                         monitor.guardTargets(target ->
-                                NetworkMounts.requireConfirmed(options.dataDir(), target));
+                                NetworkMounts.requireConfirmed(
+                                        options.dataDir(),
+                                        PathBytes.path(target.getBytes(StandardCharsets.UTF_8))));
                         if (output.location().startsWith("/")) {
-                            monitor.checkTarget(
-                                    PathBytes.path(
-                                            output.location().getBytes(StandardCharsets.UTF_8)));
+                            monitor.checkTarget(output.location());
                         }
                     }
                     try (RemoteStorage session =

@@ -2,12 +2,12 @@ package io.holdfast.agent.service;
 
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.MethodRegistry;
-import io.holdfast.agent.method.UndoFolder;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.stream.StreamMethod;
+import io.holdfast.agent.stream.UndoFolder;
 import io.holdfast.chunk.Omission;
 import io.holdfast.common.PathEscaper;
 import io.holdfast.standard.Identifier;

@@ -1,9 +1,9 @@
 package io.holdfast.agent.database;
 
 import io.holdfast.agent.method.Parameters;
-import io.holdfast.agent.method.UndoFolder;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.StreamMethod;
+import io.holdfast.agent.stream.UndoFolder;
 import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.RestoreSpec.Flag;

@@ -75,7 +75,7 @@ final class PgInPlaceRestore {
 
     /** @return the outcome message */
     String run() throws IOException {
-        stored.monitor().checkTarget(folder.path());
+        stored.monitor().checkTarget(folder.path().toAbsolutePath().toString());
         if (folder.isInService()) {
             String finding = "A server runs in " + folder.path();
             throw staysWarm

@@ -45,7 +45,7 @@ public interface Method {
         return false;
     }
 
-    /** Deletes what a restore has moved aside, now that it can no longer be undone. See {@link UndoFolder#keepAside}. */
+    /** Deletes what a restore has moved aside, now that it can no longer be undone. See {@code UndoFolder.keepAside}. */
     default void discardAside(Map<String, String> aside, JobMonitor monitor) throws IOException {}
 
     /**

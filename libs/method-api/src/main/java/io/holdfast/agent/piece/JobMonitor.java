@@ -10,7 +10,6 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.common.PathEscaper;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -44,7 +43,7 @@ public final class JobMonitor {
 
     /** Refuses a file or folder that a restore must not write, with all that is in it. */
     public interface TargetGuard {
-        void check(Path target) throws IOException;
+        void check(String target) throws IOException;
     }
 
     /** The maximum length of a log line's path or message; above Linux's PATH_MAX. */
@@ -177,7 +176,7 @@ public final class JobMonitor {
     }
 
     /** A method whose output is no path calls this for each place that it has found, before it writes. */
-    public void checkTarget(Path target) throws IOException {
+    public void checkTarget(String target) throws IOException {
         targetGuard.check(target);
     }
 

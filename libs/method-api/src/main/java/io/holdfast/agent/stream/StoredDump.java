@@ -3,7 +3,6 @@ package io.holdfast.agent.stream;
 import com.google.common.io.ByteStreams;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.method.Method;
-import io.holdfast.agent.method.UndoFolder;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceReader;

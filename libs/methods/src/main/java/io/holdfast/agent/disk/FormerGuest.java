@@ -1,10 +1,10 @@
 package io.holdfast.agent.disk;
 
 import com.google.common.collect.Maps;
-import io.holdfast.agent.method.UndoFolder;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.agent.stream.UndoFolder;
 import io.holdfast.common.DurableFile;
 import io.holdfast.standard.SourceKind;
 import java.io.IOException;
@@ -47,7 +47,7 @@ record FormerGuest(LibvirtHost host, UndoFolder folder, Map<String, String> note
         for (GuestDefinition.Disk disk : former.definition().disks()) {
             Optional<Path> file = former.pathOf(disk);
             if (file.isPresent()) {
-                stored.monitor().checkTarget(file.get());
+                stored.monitor().checkTarget(file.get().toString());
             }
         }
         if (!stored.dryRun()) {

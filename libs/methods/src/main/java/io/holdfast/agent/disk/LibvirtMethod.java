@@ -1,11 +1,11 @@
 package io.holdfast.agent.disk;
 
 import io.holdfast.agent.method.Parameters;
-import io.holdfast.agent.method.UndoFolder;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StreamMethod;
+import io.holdfast.agent.stream.UndoFolder;
 import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.RestoreSpec.Flag;
@@ -176,7 +176,8 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
                                             .filter(Files::isDirectory)
                                             .findFirst())
                             .orElse(host.imageFolder());
-            stored.monitor().checkTarget(folder.resolve(name)); // no subfolder is written
+            stored.monitor()
+                    .checkTarget(folder.toAbsolutePath() + "/" + name); // no subfolder is written
             ImageRestorer.removeLeftovers(stored, home, output, folder);
             GuestRestore restore = new GuestRestore(host, home, stored, name, folder, warm);
             return Flag.WARM.isIn(output) ? restore.follow() : restore.run(output);

@@ -2,7 +2,7 @@ package io.holdfast.agent.files;
 
 import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Ints;
-import io.holdfast.agent.method.UndoFolder;
+import io.holdfast.agent.stream.UndoFolder;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;

@@ -1,8 +1,8 @@
 package io.holdfast.agent.files;
 
 import com.google.common.io.Closer;
-import io.holdfast.agent.method.UndoFolder;
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.UndoFolder;
 import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;

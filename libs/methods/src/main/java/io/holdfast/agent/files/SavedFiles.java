@@ -1,7 +1,7 @@
 package io.holdfast.agent.files;
 
-import io.holdfast.agent.method.UndoFolder;
 import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.agent.stream.UndoFolder;
 import io.holdfast.chunk.ManifestEntry;
 import java.io.IOException;
 import java.io.UncheckedIOException;

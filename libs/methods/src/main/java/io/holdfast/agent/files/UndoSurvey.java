@@ -1,10 +1,10 @@
 package io.holdfast.agent.files;
 
 import io.holdfast.agent.method.Method;
-import io.holdfast.agent.method.UndoFolder;
 import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.stream.UndoFolder;
 import io.holdfast.agent.stream.WarmCopy;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;

@@ -31,12 +31,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,7 +66,7 @@ public final class JobRunner implements AutoCloseable {
     private final DeviceSettingsJobRunner settingsRunner;
     private final ImportTracker importTracker;
     private final UndoCopier undoCopier;
-    private final Map<UUID, Follower> followersByJob = new ConcurrentHashMap<>();
+    private final Map<UUID, JobFollower> followersByJob = new ConcurrentHashMap<>();
 
     /** Jobs that this node failed to end. They are left to the next leader. */
     private final Set<UUID> stuckJobs = ConcurrentHashMap.newKeySet();
@@ -95,55 +93,6 @@ public final class JobRunner implements AutoCloseable {
          */
         void prepare(JobRecord job, Consumer<LogLine> log)
                 throws RemoteException, InterruptedException;
-    }
-
-    /** The state of the thread that follows one job. */
-    private static final class Follower {
-        final AgentTimeouts timeouts = new AgentTimeouts(System.nanoTime());
-
-        /** Ensures that the job is ended only once, either by the agent's outcome or by a timeout. */
-        final AtomicBoolean endClaimed = new AtomicBoolean();
-
-        /** True from the agent's first response until the job releases its slot. */
-        volatile boolean agentActive;
-
-        volatile boolean reading;
-
-        /** See {@link JobRunner#failFast}. */
-        volatile boolean failsFast;
-
-        /** Null unless the job is waiting. */
-        volatile @Nullable WaitReason waitReason;
-
-        // These four fields are confined to the job's thread.
-        boolean hasSlot;
-        boolean hasBegun;
-        boolean isPrepared;
-        long silentSinceNanos;
-
-        volatile @Nullable Thread thread;
-        volatile Context.@Nullable CancellableContext call;
-        final Context.CancellableContext preparationContext = Context.ROOT.withCancellation();
-
-        void releaseSlot(JobSlots.Claim slot) {
-            agentActive = false;
-            hasSlot = false;
-            slot.close();
-        }
-
-        void interrupt() {
-            Thread current = thread;
-            if (current != null) {
-                current.interrupt();
-            }
-        }
-
-        void cancelCall() {
-            Context.CancellableContext current = call;
-            if (current != null) {
-                current.cancel(null);
-            }
-        }
     }
 
     /**
@@ -209,7 +158,7 @@ public final class JobRunner implements AutoCloseable {
     /** Called when this node loses leadership: stops following the jobs, without ending them. */
     public void stop() {
         leading = false;
-        followersByJob.values().forEach(Follower::interrupt);
+        followersByJob.values().forEach(JobFollower::interrupt);
     }
 
     /** Follows an open job until its outcome is in Raft. Harmless when it is followed already. */
@@ -221,7 +170,7 @@ public final class JobRunner implements AutoCloseable {
         followersByJob.computeIfAbsent(
                 job,
                 id -> {
-                    Follower follower = new Follower();
+                    JobFollower follower = new JobFollower();
                     follower.thread =
                             Thread.ofVirtual()
                                     .name("job-" + id)
@@ -232,7 +181,7 @@ public final class JobRunner implements AutoCloseable {
 
     /** Makes a job fail within seconds if nothing listens at its agent's address. For new and roaming agents. */
     public void failFast(UUID job) {
-        Follower follower = followersByJob.get(job);
+        JobFollower follower = followersByJob.get(job);
         if (follower != null) {
             follower.failsFast = true;
         }
@@ -257,7 +206,7 @@ public final class JobRunner implements AutoCloseable {
                             : "Cancelled on request");
             return;
         }
-        Follower follower = followersByJob.get(job.id());
+        JobFollower follower = followersByJob.get(job.id());
         if (follower != null) {
             follower.timeouts.recordStopRequest(reason, System.nanoTime());
             follower.preparationContext.cancel(null);
@@ -282,8 +231,8 @@ public final class JobRunner implements AutoCloseable {
         rpcClients.closeRevokedChannels(); // their jobs reconnect, and reject the revoked agent
         slots.refresh();
 
-        for (Map.Entry<UUID, Follower> entry : followersByJob.entrySet()) {
-            Follower follower = entry.getValue();
+        for (Map.Entry<UUID, JobFollower> entry : followersByJob.entrySet()) {
+            JobFollower follower = entry.getValue();
             Optional<AgentTimeouts.Verdict> verdict = follower.timeouts.verdictIfExpired(nowNanos);
             Optional<JobRecord> job = openJob(entry.getKey());
             if (verdict.isEmpty()
@@ -297,7 +246,8 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    private void endWithoutAgent(JobRecord job, AgentTimeouts.Verdict verdict, Follower follower) {
+    private void endWithoutAgent(
+            JobRecord job, AgentTimeouts.Verdict verdict, JobFollower follower) {
         LOG.warn("Job {} of {}: {}", job.id(), finalizer.alarmSubject(job), verdict.message());
         try {
             String message =
@@ -320,13 +270,13 @@ public final class JobRunner implements AutoCloseable {
 
     /** Whether a job's agent has responded and is not done, so that the job holds or awaits a slot. */
     public boolean isAgentActive(UUID job) {
-        Follower follower = followersByJob.get(job);
+        JobFollower follower = followersByJob.get(job);
         return follower != null && follower.agentActive;
     }
 
     /** Whether a job's agent has reported reading any data. */
     public boolean isReading(UUID job) {
-        Follower follower = followersByJob.get(job);
+        JobFollower follower = followersByJob.get(job);
         return follower != null && follower.reading;
     }
 
@@ -354,7 +304,7 @@ public final class JobRunner implements AutoCloseable {
                 .forEach(this::follow);
     }
 
-    private void runGuarded(UUID id, Follower follower) {
+    private void runGuarded(UUID id, JobFollower follower) {
         Optional<JobRecord> job = stateStore.state().job(id);
         boolean backup = job.filter(JobRecord::isBackup).isPresent();
         Consumer<WaitReason> onWait = reason -> markWaiting(id, follower, reason);
@@ -392,12 +342,12 @@ public final class JobRunner implements AutoCloseable {
         return stateStore.state().job(id).filter(job -> job.state() == JobState.OPEN);
     }
 
-    private void markWaiting(UUID id, Follower follower, WaitReason reason) {
+    private void markWaiting(UUID id, JobFollower follower, WaitReason reason) {
         follower.waitReason = reason;
         progressTracker.markWaiting(id, reason.description());
     }
 
-    private void clearWaiting(UUID id, Follower follower) {
+    private void clearWaiting(UUID id, JobFollower follower) {
         if (follower.waitReason != null) {
             follower.waitReason = null;
             progressTracker.clearWaiting(id);
@@ -423,7 +373,8 @@ public final class JobRunner implements AutoCloseable {
         stuckJobs.add(id);
     }
 
-    private void run(UUID id, Follower follower, JobSlots.Claim slot) throws InterruptedException {
+    private void run(UUID id, JobFollower follower, JobSlots.Claim slot)
+            throws InterruptedException {
         follower.silentSinceNanos = System.nanoTime();
         while (leading) {
             if (!mayCommand.getAsBoolean()) {
@@ -516,7 +467,7 @@ public final class JobRunner implements AutoCloseable {
      * If the job is stopped meanwhile, notifies the agent. The job order is still sent, since an earlier leader may have started
      * it.
      */
-    private void prepare(JobRecord job, Follower follower)
+    private void prepare(JobRecord job, JobFollower follower)
             throws RemoteException, InterruptedException {
         Context before = follower.preparationContext.attach();
         try {
@@ -543,7 +494,7 @@ public final class JobRunner implements AutoCloseable {
     }
 
     /** Probes the agent, then waits for a slot. Time spent queueing does not count towards the agent's timeout. */
-    private void takeSlot(JobRecord job, Follower follower, JobSlots.Claim slot)
+    private void takeSlot(JobRecord job, JobFollower follower, JobSlots.Claim slot)
             throws RemoteException, InterruptedException {
         boolean queues = job.isBackup(); // dead agents delay no restore
         long from = System.nanoTime();
@@ -617,7 +568,7 @@ public final class JobRunner implements AutoCloseable {
      * otherwise evict all other jobs from the cluster state within hours. The first is always accepted, since an earlier leader may
      * have requested it for an aborted switchover. A cancelled job is never resumed.
      */
-    private Outcome validateCheckpoint(JobRecord job, Outcome reported, Follower follower) {
+    private Outcome validateCheckpoint(JobRecord job, Outcome reported, JobFollower follower) {
         if (reported.getState() != Outcome.State.CHECKPOINTED) {
             return reported;
         }
@@ -638,7 +589,7 @@ public final class JobRunner implements AutoCloseable {
     }
 
     /** Returns empty if the job is a restore that has stopped for its undo copy, and is to be ordered again. */
-    private Optional<Outcome> executeSaved(JobRecord job, Follower follower)
+    private Optional<Outcome> executeSaved(JobRecord job, JobFollower follower)
             throws RemoteException, InterruptedException {
         boolean wasSaved = UndoPlanner.isSaved(stateStore.state(), job);
         if (!wasSaved
@@ -655,7 +606,7 @@ public final class JobRunner implements AutoCloseable {
                 : Optional.of(outcome);
     }
 
-    private Outcome execute(JobRecord job, Follower follower)
+    private Outcome execute(JobRecord job, JobFollower follower)
             throws RemoteException, InterruptedException {
         StateQueries queries = stateStore.queries();
         if (DeviceSettingsJobRunner.isSettingsJob(job)) {

@@ -1,8 +1,10 @@
-package io.holdfast.agent.method;
+package io.holdfast.agent.stream;
 
 import com.google.common.collect.Maps;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
+import io.holdfast.agent.method.Method;
+import io.holdfast.agent.method.MethodRegistry;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.common.DurableFile;
