@@ -483,7 +483,7 @@ public class OwnerRestoreController {
 
     @Post("/jobs/{id}/undo")
     HttpResponse<?> dryRunUndo(PortalRequest request, UUID id) {
-        return startUndo(request, id, true);
+        return startUndo(request, request.api().job(id).id(), true);
     }
 
     private static HttpResponse<?> startUndo(PortalRequest request, UUID restore, boolean dryRun) {

@@ -224,6 +224,8 @@ class MachineInServiceIT {
                                 "--overwrite",
                                 "changed"))
                 .contains("holdfast restore " + late);
+        assertThat(cluster.says(0, "reconcile")).contains("holdfast restore " + late);
+        cluster.says(0, "reconcile", "release", "crit", "--yes", "--reason", "merged");
         assertThat(cluster.says(0, "reconcile")).doesNotContain("holdfast restore " + late);
     }
 

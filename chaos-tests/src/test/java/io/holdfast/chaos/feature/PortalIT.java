@@ -165,7 +165,7 @@ class PortalIT extends PortalFixture {
         assertThat(other).hasContent("newer");
         for (String content : List.of("spoilt", "of November")) {
             browser.press("Undo");
-            browser.await("goes back to how it was");
+            browser.await("This would overwrite 1 file");
             browser.field("Overwrite them").check();
             browser.press("Undo the restore");
             browser.await("Restored 1 file");

@@ -187,7 +187,7 @@ class CommandPageControllerTest {
                         "sees the passphrase",
                         "type it again")
                 .doesNotContain("zebra");
-        assertThat(post(ADMIN, "/do/pieces", "limit=1000000").body())
+        assertThat(post(ADMIN, "/do/backups", "limit=1000000").body())
                 .contains("at most 5,000", "value=\"1000000\"");
         assertThat(post(ADMIN, "/do/apply", "file=" + "a,".repeat(200_000)).body())
                 .contains("at most 256,000");
