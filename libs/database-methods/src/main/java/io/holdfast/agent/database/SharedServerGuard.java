@@ -45,7 +45,7 @@ final class SharedServerGuard {
         if (!others.isEmpty()) {
             throw JobFailed.refusal(
                     ("Nothing was restored: this server has other databases (%s). If the dump is malicious,"
-                                    + " it can read and change them. Load it into a server of its own, or take that risk: add ',shared' to the target")
+                                    + " it can read and change them. Drop those that you no longer need, load it into a server of its own, or take that risk: add ',shared' to the target")
                             .formatted(NameListFormat.abbreviate(others)));
         }
     }

@@ -48,7 +48,7 @@ public final class NetworkMounts {
         Optional<MountTable.Mount> found = firstUnconfirmed(MountTable.read(), real, confirmed);
         if (found.isPresent()) {
             throw JobFailed.refusal(
-                    "%s is the network mount %s; nothing was written. If both machines share it: holdfast client confirm --always. If it is this machine's own, add the line %2$s to %s"
+                    "%s is the network mount %s; nothing was written. If both machines share it: holdfast client confirm CLIENT --source SOURCE --always. If it is this machine's own, add the line %2$s to %s"
                             .formatted(found.get().point(), found.get().source(), file));
         }
     }

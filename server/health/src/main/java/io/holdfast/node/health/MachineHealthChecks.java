@@ -6,6 +6,7 @@ import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.JobMachine;
+import io.holdfast.node.plans.MachineFiles;
 import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.MachinesInService;
@@ -105,6 +106,11 @@ public final class MachineHealthChecks {
         String command =
                 "(holdfast restore %s --target "
                         .formatted(TerminalEscaper.shellQuote(client + ":" + source));
+        if (MachineFiles.areIn(source)) {
+            return command
+                    + "FOLDER, and take what you need: each machine keeps its own accounts, keys, disks and addresses), then confirm it with --source %s --always"
+                            .formatted(TerminalEscaper.shellQuote(source));
+        }
         String method = Source.isNamed(source) ? Source.parse(source).method() : Source.FILES;
         if (method.equals(Source.FILES)) {
             return command + TerminalEscaper.shellQuote(source) + " --overwrite changed)";

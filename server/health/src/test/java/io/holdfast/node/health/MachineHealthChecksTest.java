@@ -19,4 +19,11 @@ class MachineHealthChecksTest {
         assertThat(MachineHealthChecks.restoreAdvice("db1", "snap:///SN/.snap1?10.10.11.99,Disk1"))
                 .contains("--target FOLDER");
     }
+
+    @Test
+    void aMachinesOwnFilesAreNeverRestoredOverTheOthers() {
+        assertThat(MachineHealthChecks.restoreAdvice("db1", "/etc"))
+                .contains("--target FOLDER")
+                .doesNotContain("--overwrite");
+    }
 }

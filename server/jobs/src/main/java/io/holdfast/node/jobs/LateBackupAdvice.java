@@ -26,6 +26,7 @@ import java.util.stream.Collectors;
  */
 public record LateBackupAdvice(String client, List<LateBackup> backups, boolean allHeld) {
     private static final int MAX_COMMANDS = 5;
+    private static final String NEW_DATABASE = "NEW_NAME";
 
     /** The advice for each client that has some of these backups, by name. */
     public static List<LateBackupAdvice> of(ClusterState state, List<LateBackup> backups) {
@@ -91,7 +92,12 @@ public record LateBackupAdvice(String client, List<LateBackup> backups, boolean 
             }
         }
         return commands.stream().limit(MAX_COMMANDS).collect(Collectors.joining("; "))
-                + (commands.size() > MAX_COMMANDS ? "; and so on" : "");
+                + (commands.size() > MAX_COMMANDS ? "; and so on" : "")
+                + (commands.stream().anyMatch(command -> command.contains(NEW_DATABASE))
+                        ? ". Drop "
+                                + NEW_DATABASE
+                                + " afterwards: a plan refuses a server with other databases"
+                        : "");
     }
 
     private static String restoreArguments(UUID piece, String source) {
@@ -106,7 +112,7 @@ public record LateBackupAdvice(String client, List<LateBackup> backups, boolean 
                     case PGWAL -> " --until latest --target 'pgbase:///FOLDER?trusted'";
                     case PGBASE -> " --target 'pgbase:///FOLDER?trusted'";
                     case POSTGRES, MARIADB, MYSQL ->
-                            " --target '" + method + "://NEW_NAME?trusted,shared'";
+                            " --target '" + method + "://" + NEW_DATABASE + "?trusted,shared'";
                     case SQLITE -> " --target sqlite:///NEW_FILE";
                     default -> " --target FOLDER";
                 };

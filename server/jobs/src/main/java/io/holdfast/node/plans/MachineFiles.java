@@ -9,7 +9,7 @@ import java.util.List;
  * The files that make a machine itself: its accounts, keys, disks and addresses. Plans and warm copies never put them onto the
  * client's other machine, which might not start or be reachable afterwards. Pure.
  */
-final class MachineFiles {
+public final class MachineFiles {
     private static final List<String> PATHS =
             List.of(
                     "/boot",
@@ -33,7 +33,7 @@ final class MachineFiles {
     private MachineFiles() {}
 
     /** Whether a source has any of them, as {@code /} and {@code /etc} do, and {@code /etc/nginx} does not. */
-    static boolean areIn(String source) {
+    public static boolean areIn(String source) {
         return !Source.isNamed(source)
                 && PATHS.stream().anyMatch(path -> ClientResource.overlap(path, source));
     }
