@@ -160,7 +160,7 @@ class DevicesIT {
 
     private PieceView newest(String client) throws Exception {
         return cluster.holdfast.pieces().stream()
-                .filter(p -> p.clientName().equals(client))
+                .filter(p -> p.clientName().equals(client) && !p.facts().isUndoCopy())
                 .findFirst()
                 .orElseThrow();
     }
