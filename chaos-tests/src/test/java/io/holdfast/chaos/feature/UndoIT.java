@@ -60,11 +60,17 @@ class UndoIT {
     }
 
     private String orders(String site) throws Exception {
-        return cluster.sh("sqlite3 " + site + "/shop.db 'select group_concat(t) from orders'");
+        return cluster.sh(
+                "sqlite3 -cmd '.timeout 60000' "
+                        + site
+                        + "/shop.db 'select group_concat(t) from orders'");
     }
 
+    /** Waits for its lock, since a plan leaves a backup running. */
     private void order(String site, String text) throws Exception {
-        cluster.sh("sqlite3 %s/shop.db \"insert into orders values ('%s')\"".formatted(site, text));
+        cluster.sh(
+                "sqlite3 -cmd '.timeout 60000' %s/shop.db \"insert into orders values ('%s')\""
+                        .formatted(site, text));
     }
 
     @Test
@@ -107,6 +113,37 @@ class UndoIT {
         assertThat(cluster.holdfast.status().needs()).isEmpty();
         cluster.says(2, "undo", "not-an-id");
         cluster.says(1, "undo", "abcdef");
+    }
+
+    @Test
+    void aRepeatedRestoreIsUndoneWithItsFailedAttempt() throws Exception {
+        cluster.sh("cd local/www; echo 2 >page; echo 2 >old; cp -a . ../../before; chattr +i old");
+        String[] restore = {"restore", "crit:" + www, "--target", www, "--overwrite", "changed"};
+        try {
+            cluster.says(1, restore);
+        } finally {
+            cluster.sh("chattr -i local/www/old");
+        }
+        assertThat(cluster.folder.resolve("local/www/page")).hasContent("1");
+
+        String undone = cluster.says(0, "undo", idIn(cluster.says(0, restore)));
+        cluster.sh("diff -r before local/www");
+        cluster.says(0, "undo", idIn(undone));
+        assertThat(cluster.sh("cat local/www/*")).isEqualTo("1\n1");
+    }
+
+    @Test
+    void anUndoOnALostMachineNamesAnotherWayToItsCopy() throws Exception {
+        cluster.sh("echo 2 >local/www/page");
+        String id = idIn(cluster.says(0, "restore", "crit:" + www, "--target", www, "--overwrite"));
+        cluster.awaitAllProtected();
+        cluster.loseLocalSiteAndFailOver();
+
+        String copy =
+                cluster.says(1, "undo", id)
+                        .replaceFirst("(?s).*holdfast restore (\\S+) --target FOLDER.*", "$1");
+        cluster.says(0, "restore", copy, "--target", cluster.folder + "/saved");
+        assertThat(cluster.folder.resolve("saved/page")).hasContent("2");
     }
 
     @Test
@@ -167,8 +204,13 @@ class UndoIT {
         assertThat(orders("local")).isEqualTo("first,at-dr");
         cluster.sh("diff -r dr/www local/www");
 
-        cluster.says(0, "undo", idIn(home));
+        String undone = cluster.says(0, "undo", idIn(home));
+        assertThat(undone).contains("has left service");
         assertThat(orders("local")).isEqualTo("first,late");
         cluster.sh("diff -r original local/www");
+
+        cluster.says(0, "undo", idIn(undone));
+        assertThat(orders("local")).isEqualTo("first,at-dr");
+        assertThat(cluster.says(0, "backup", "crit")).doesNotContain("Unconfirmed");
     }
 }

@@ -25,7 +25,14 @@ final class ClientModel {
         static final Expected REFUSAL = new Expected(Set.of(), false);
     }
 
-    private record Restore(Site machine, Data before, Data after, boolean tookOver) {}
+    /** What a restore did to its machine's service. */
+    private enum Service {
+        KEPT,
+        ENTERED,
+        LEFT
+    }
+
+    private record Restore(Site machine, Data before, Data after, Service service) {}
 
     /** MAYBE stands where the documentation leaves the product a choice. */
     private enum Truth {
@@ -121,6 +128,11 @@ final class ClientModel {
     }
 
     Backup backUp() {
+        if (lastRestore != null
+                && lastRestore.service() == Service.LEFT
+                && lastRestore.machine() != machine()) {
+            forgetRestore(); // the other machine has worked since
+        }
         if (id.hasFiles() && newest().filter(this::continues).isPresent()) {
             confirm();
         }
@@ -159,7 +171,14 @@ final class ClientModel {
     private void restore(Site machine, Data next) {
         // The model leaves open what can be undone after a split. A warm copy needs no undo.
         boolean hasUndo = !model.isSplit() && (machine != Site.DR || warmCopy == null);
-        lastRestore = hasUndo ? new Restore(machine, dataOf(machine), next, !isConfirmed()) : null;
+        lastRestore =
+                hasUndo
+                        ? new Restore(
+                                machine,
+                                dataOf(machine),
+                                next,
+                                isConfirmed() ? Service.KEPT : Service.ENTERED)
+                        : null;
         warmCopy = machine == Site.DR ? null : warmCopy;
         machines.restore(
                 machine,
@@ -196,7 +215,7 @@ final class ClientModel {
     /** A restore that has only added files has no undo. */
     boolean canUndo() {
         return lastRestore != null
-                && !(lastRestore.tookOver() && model.isSplit())
+                && (lastRestore.service() == Service.KEPT || !model.isSplit())
                 && isUp()
                 && id.rollsBack()
                 && lastRestore.machine() == machine()
@@ -206,13 +225,17 @@ final class ClientModel {
                 && !lastRestore.before().encrypted();
     }
 
-    /** A machine that had entered service by the restore leaves it again. */
+    /** A machine that had entered service by the restore leaves it again, and the other way round. */
     void undo() {
         Restore undone = lastRestore;
         restore(machine(), undone.before());
-        if (undone.tookOver()) {
+        if (undone.service() == Service.LEFT) {
+            confirm();
+        } else if (undone.service() == Service.ENTERED) {
             machines.putIntoService(machine().other());
-            forgetRestore();
+            if (lastRestore != null) {
+                lastRestore = new Restore(machine(), lastRestore.before(), data(), Service.LEFT);
+            }
         }
     }
 

@@ -108,7 +108,19 @@ public record UndoService(JobService jobs, PieceService pieces) implements UndoA
                     "More than one restore has the id " + id,
                     "Name one of: " + String.join(", ", ids));
         }
-        return found;
+        return id == null ? found : withInterrupted(queries, found);
+    }
+
+    /** Adds the copies of the interrupted restores that these repeat. Newest first. */
+    private List<CatalogRecord> withInterrupted(StateQueries queries, List<CatalogRecord> found) {
+        return Stream.concat(
+                        found.stream(),
+                        found.stream()
+                                .flatMap(copy -> UndoPlanner.repeatedRestore(copy).stream())
+                                .flatMap(restore -> copies(queries, restore.toString()).stream()))
+                .distinct()
+                .sorted(Comparator.comparingLong(CatalogRecord::backupTimeMicros).reversed())
+                .toList();
     }
 
     private static Optional<UUID> matchingId(CatalogRecord copy, String typed) {
@@ -146,13 +158,18 @@ public record UndoService(JobService jobs, PieceService pieces) implements UndoA
                         request.dryRun(),
                         request.noUndo(),
                         jobs.operationId(request.operation()));
-        restores.forEach(jobs::open);
+        for (StateCommand.JobOpened restore : restores) {
+            jobs.open(restore);
+            if (queries.activeSite() != UndoPlanner.machineOf(copies.getFirst())) {
+                jobs.jobRunner().failFast(restore.job().id());
+            }
+        }
         return new UndoJobs(restores.stream().map(restore -> restore.job().id()).toList());
     }
 
     public static ApiException nothingToUndo(String id) {
         return ApiException.notFound(
-                "There is nothing to undo for %s: it replaced nothing but a warm copy, had --no-undo, or is over %d days old"
+                "There is nothing to undo for %s: no restore has that id, or it replaced nothing but a warm copy, had --no-undo, or is over %d days old"
                         .formatted(LogSanitizer.of(id, 60), UndoCopy.KEEP.toDays()),
                 "See what can be undone: holdfast undo");
     }

@@ -141,22 +141,30 @@ public final class InPlaceRestores {
         return join(location.replaceFirst("^([^/]*:)", "$1/"), "");
     }
 
-    /** The time up to which a job restores data; 0 for a backup, or if the restored backup's job is forgotten. */
-    public static long restorePointMicros(ClusterState state, JobRecord job) {
+    /** Empty for a backup, or if the restored backup's job is forgotten. */
+    static Optional<BackupFacts> restoredBackup(ClusterState state, JobRecord job) {
         Optional<UUID> piece = JobPlanner.pieceOf(job.job()).filter(_ -> job.isRestore());
         return state.jobsOf(job.client()).stream()
                 .flatMap(backup -> backup.row().stream())
                 .filter(row -> piece.equals(Optional.of(row.piece())))
-                .mapToLong(row -> endMicros(BackupFacts.of(row)))
-                .findFirst()
-                .orElse(0);
+                .map(BackupFacts::of)
+                .findFirst();
+    }
+
+    /** Adds to an undo the sources for which it puts its machine into service again. */
+    static Job withConfirmedSources(Job undo, List<String> sources) {
+        return withInputParams(undo, CONFIRMS_PARAM, sources);
     }
 
     /** Adds to a restore the sources for which it takes its machine out of service. */
     static Job withOutdatedSources(Job restore, List<String> sources) {
+        return withInputParams(restore, OUTDATED_PARAM, sources);
+    }
+
+    private static Job withInputParams(Job restore, String key, List<String> sources) {
         Job next = restore;
         for (String source : sources) {
-            next = JobPlanner.withInputParam(next, Identifier.keyValue(OUTDATED_PARAM, source));
+            next = JobPlanner.withInputParam(next, Identifier.keyValue(key, source));
         }
         return next;
     }

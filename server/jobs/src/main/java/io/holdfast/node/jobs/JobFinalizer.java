@@ -441,10 +441,11 @@ final class JobFinalizer {
                 job,
                 EndReason.AGENT_UNREACHABLE,
                 "The agent did not answer for %s s at %s: %s. Start the agent, then run the job again"
-                        .formatted(
-                                TimeUnit.NANOSECONDS.toSeconds(silentNanos),
-                                JobPlanner.agentOf(queries, job),
-                                queries.withDisplayNames(cause)));
+                                .formatted(
+                                        TimeUnit.NANOSECONDS.toSeconds(silentNanos),
+                                        JobPlanner.agentOf(queries, job),
+                                        queries.withDisplayNames(cause))
+                        + UndoPlanner.otherWayToCopy(job));
     }
 
     /** Commits the end of a job that produced no piece. */

@@ -106,6 +106,27 @@ public record LateBackup(
                 .orElse(job.openedMicros());
     }
 
+    /** Returns up to when a job's machine has the other machine's data of a source, once it enters service by that job. */
+    public static long knownMicrosAfter(ClusterState state, JobRecord job, String source) {
+        Site machine = JobMachine.siteOf(job, StateQueries.of(state));
+        Optional<BackupFacts> restored = InPlaceRestores.restoredBackup(state, job);
+        if (restored.filter(backup -> backup.isOf(machine)).isPresent()) {
+            // Its own backup, however new, has only what the machine had received before.
+            return MachinesInService.of(state, job.client()).changes().reversed().stream()
+                    .filter(change ->
+                            change.machine() == machine
+                                    && change.fromMicros() <= restored.get().timeMicros()
+                                    && MachinesInService.isIn(source, change.source()))
+                    .mapToLong(MachinesInService.Change::knownMicros)
+                    .findFirst()
+                    .orElse(0);
+        }
+        return Math.max(
+                restored.map(InPlaceRestores::endMicros).orElse(0L),
+                newestAvailableMicros(
+                        state, job.client(), machine.peer(), source, job.openedMicros()));
+    }
+
     /**
      * Returns up to when the backups that were available at {@code atMicros} have a machine's data of a source; 0 if there were none.
      * Newer data that comes back afterwards is late.

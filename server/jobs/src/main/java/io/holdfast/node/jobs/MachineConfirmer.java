@@ -22,7 +22,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.ToLongBiFunction;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -111,7 +110,8 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
                             unconfirmedSources(job)
                                     .filter(source ->
                                             isUpToDate(contested.apply(source), outcome)));
-        } else if (UndoPlanner.isUndo(job)) {
+        } else if (UndoPlanner.isUndo(job)
+                && InPlaceRestores.sourcesConfirmedBy(job).findAny().isEmpty()) {
             // A backup that ran beside the undo may have read half of it.
             long before =
                     jobsOfEpoch(job)
@@ -135,7 +135,8 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
                     outcome.getUnmountedList(),
                     () ->
                             InPlaceRestores.sourcesConfirmedBy(job)
-                                    .filter(source -> !WalSource.isBase(source)));
+                                    .filter(source ->
+                                            UndoPlanner.isUndo(job) || !WalSource.isBase(source)));
         }
     }
 
@@ -224,26 +225,23 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
                         written.stream().anyMatch(source -> ClientResource.isIn(folder, source)))
                 .forEach(excepted::add);
         Site machine = JobMachine.siteOf(confirmingJob, StateQueries.of(state));
-        long restored = InPlaceRestores.restorePointMicros(state, confirmingJob);
-        ToLongBiFunction<Site, String> known =
-                (of, source) ->
-                        LateBackup.newestAvailableMicros(
-                                state,
-                                confirmingJob.client(),
-                                of,
-                                source,
-                                confirmingJob.openedMicros());
         return MachinesInService.of(state, confirmingJob.client())
                 .withMachineInService(
                         written,
                         machine,
                         fromMicros,
-                        source -> Math.max(restored, known.applyAsLong(machine.peer(), source)))
+                        source -> LateBackup.knownMicrosAfter(state, confirmingJob, source))
                 .withMachineInService(
                         excepted,
                         machine.peer(),
                         fromMicros + 1,
-                        folder -> known.applyAsLong(machine, folder));
+                        folder ->
+                                LateBackup.newestAvailableMicros(
+                                        state,
+                                        confirmingJob.client(),
+                                        machine,
+                                        folder,
+                                        confirmingJob.openedMicros()));
     }
 
     private Stream<JobRecord> jobsOfEpoch(JobRecord job) {

@@ -14,6 +14,7 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
@@ -23,7 +24,9 @@ import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.UndoCopy;
 import io.holdfast.standard.Uuid7;
 import io.holdfast.transport.wire.WireCodec;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +47,15 @@ public final class UndoPlanner {
 
     /** Of a copy's output: each source for which its machine enters service by the restore. */
     private static final String TAKES_OVER_PARAM = "takes-over";
+
+    /** Of the output of an undo's copy: each source for which its machine leaves service by that undo. */
+    private static final String LEAVES_PARAM = "leaves";
+
+    /** Of a copy's output: the interrupted restore that its own restore repeats. */
+    private static final String REPEATS_PARAM = "repeats";
+
+    /** A later restore of the same paths is a new one, over data that may have been in use since. */
+    private static final Duration REPEAT_WITHIN = Duration.ofDays(1);
 
     /** Of an undo's input: the restore that it takes back. */
     private static final String UNDOES_PARAM = "undoes";
@@ -159,6 +171,15 @@ public final class UndoPlanner {
                                         .toList(),
                                 JobMachine.siteOf(restore, queries),
                                 Long.MAX_VALUE);
+        List<Identifier.Param> params = new ArrayList<>();
+        takesOver.forEach(source -> params.add(Identifier.keyValue(TAKES_OVER_PARAM, source)));
+        if (isUndo(restore)) {
+            InPlaceRestores.foldersLeftOutdatedBy(restore)
+                    .forEach(source -> params.add(Identifier.keyValue(LEAVES_PARAM, source)));
+        }
+        interruptedBefore(queries.state(), restore)
+                .ifPresent(first ->
+                        params.add(Identifier.keyValue(REPEATS_PARAM, first.id().toString())));
         Job copy =
                 JobPlanner.withOutputParams(
                         copy(
@@ -166,15 +187,44 @@ public final class UndoPlanner {
                                 client,
                                 sourceOf(restore, inParent),
                                 new UndoCopy(restore.id(), undoIdOf(restore))),
-                        takesOver.stream()
-                                .<Identifier.Param>map(
-                                        source -> Identifier.keyValue(TAKES_OVER_PARAM, source))
-                                .toList());
+                        params);
         return opening(
                 JobMachine.isOnOtherMachine(restore)
                         ? JobMachine.onOtherMachine(copy, restore.openedMicros())
                         : copy,
                 client);
+    }
+
+    /**
+     * The last attempt at the same restore that has saved something and failed. It may have replaced a part of the files or of a disk, so
+     * only both copies have the former state. Any other target is replaced whole or not at all.
+     */
+    private static Optional<JobRecord> interruptedBefore(ClusterState state, JobRecord restore) {
+        RestoreSpec spec = RestoreSpec.of(restore.job());
+        if (isUndo(restore)
+                || !(spec.writesFiles()
+                        || Source.parse(spec.target()).method().equals(SourceKind.DISK.method()))) {
+            return Optional.empty();
+        }
+        StateQueries queries = StateQueries.of(state);
+        return state.jobsOf(restore.client()).stream()
+                .filter(job -> job.isRestore() && job.openedMicros() < restore.openedMicros())
+                .filter(job ->
+                        restore.openedMicros() - job.endedMicros() < Micros.of(REPEAT_WITHIN))
+                .filter(job ->
+                        JobMachine.siteOf(job, queries) == JobMachine.siteOf(restore, queries))
+                .filter(job -> RestoreSpec.of(job.job()).target().equals(spec.target()))
+                .filter(job ->
+                        isSaved(state, job)
+                                || (job.state().isComplete() && !JobPlanner.isDryRun(job.job())))
+                .max(Comparator.comparingLong(JobRecord::openedMicros))
+                .filter(job -> !job.state().isComplete() && !isUndo(job))
+                .filter(job -> RestoreSpec.of(job.job()).include().equals(spec.include()));
+    }
+
+    /** The interrupted restore that is taken back together with that of a copy. */
+    public static Optional<UUID> repeatedRestore(CatalogRecord copy) {
+        return Identifier.parse(copy.location()).param(REPEATS_PARAM).map(UUID::fromString);
     }
 
     /** The copy of a source that something other than a restore job is about to replace. */
@@ -285,6 +335,9 @@ public final class UndoPlanner {
                                 restore,
                                 JobPlanner.paramValues(
                                         Identifier.parse(copy.location()), TAKES_OVER_PARAM));
+                restore =
+                        InPlaceRestores.withConfirmedSources(
+                                restore, sourcesToServeAgain(queries, client, copy));
             }
             if (machine
                     != MachinesInService.addressedMachine(client.view(), queries.activeSite())) {
@@ -294,6 +347,26 @@ public final class UndoPlanner {
                     undoneBy(id, new StateCommand.JobOpened(restore, "restore", client.id(), "")));
         }
         return restores;
+    }
+
+    /** The sources that an undo took out of service, unless the other machine has worked since. */
+    private static List<String> sourcesToServeAgain(
+            StateQueries queries, Client client, CatalogRecord copy) {
+        Site machine = machineOf(copy);
+        return JobPlanner.paramValues(Identifier.parse(copy.location()), LEAVES_PARAM).stream()
+                .filter(_ ->
+                        machine
+                                == MachinesInService.addressedMachine(
+                                        client.view(), queries.activeSite()))
+                .filter(source ->
+                        LateBackup.newestAvailableMicros(
+                                        queries.state(),
+                                        client.id(),
+                                        machine.peer(),
+                                        source,
+                                        Long.MAX_VALUE)
+                                < copy.backupTimeMicros())
+                .toList();
     }
 
     static boolean isUndo(JobRecord job) {
@@ -317,13 +390,27 @@ public final class UndoPlanner {
 
     /** Tells the operator how to take back a restore that has an undo copy, however it has ended. */
     static Outcome withHint(ClusterState state, JobRecord job, Outcome outcome) {
-        if (!job.isRestore() || !isSaved(state, job)) {
+        if (!job.isRestore() || JobPlanner.isDryRun(job.job())) {
             return outcome;
         }
-        String hint = UndoCopy.hint(undoIdOf(job));
-        return outcome.toBuilder()
-                .setMessage(
-                        outcome.getMessage().isEmpty() ? hint : outcome.getMessage() + ". " + hint)
-                .build();
+        List<String> sentences = new ArrayList<>(List.of(outcome.getMessage()));
+        if (isUndo(job)
+                && outcome.getState() == Outcome.State.COMPLETED
+                && !InPlaceRestores.foldersLeftOutdatedBy(job).isEmpty()) {
+            sentences.add(
+                    "This machine has left service for it, so restores skip its backups from now on");
+        }
+        (isSaved(state, job) ? Optional.of(job) : interruptedBefore(state, job))
+                .ifPresent(saved -> sentences.add(UndoCopy.hint(undoIdOf(saved))));
+        sentences.remove("");
+        return outcome.toBuilder().setMessage(String.join(". ", sentences)).build();
+    }
+
+    /** For an undo whose machine does not answer, which may be that of a lost site. */
+    static String otherWayToCopy(JobRecord job) {
+        return isUndo(job)
+                ? ". An undo writes to the machine that was restored. To get what was saved onto the one in use: holdfast restore %s --target FOLDER"
+                        .formatted(JobPlanner.pieceOf(job.job()).orElseThrow())
+                : "";
     }
 }

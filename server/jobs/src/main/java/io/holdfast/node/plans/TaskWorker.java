@@ -15,7 +15,6 @@ import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.jobs.ClusterHistory;
-import io.holdfast.node.jobs.InPlaceRestores;
 import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.LateBackup;
@@ -310,6 +309,9 @@ final class TaskWorker {
                         ? TaskResult.failed("Not tested: this machine is in service")
                         : TaskResult.done("Not restored: this machine has the current data");
             }
+            if (MachineFiles.areIn(source) && isReplicated(client)) {
+                return TaskResult.done("Not restored: this machine keeps its own");
+            }
             if (MachineFiles.areIn(source)
                     && (!needsNoRestore(client)
                             || !BackupFacts.of(lookup.require(client).backup()).isOf(machine))) {
@@ -388,15 +390,15 @@ final class TaskWorker {
             ClusterState state = context.stateStore().state();
             if (!RunPlanner.isInService(state, client, task.subject(), machine)) {
                 long now = context.nowMicros();
-                long restored =
-                        job().map(job -> InPlaceRestores.restorePointMicros(state, job)).orElse(0L);
                 long known =
-                        LateBackup.newestAvailableMicros(
-                                state,
-                                client.id(),
-                                machine.peer(),
-                                task.subject(),
-                                job().map(JobRecord::openedMicros).orElse(now));
+                        job().map(job -> LateBackup.knownMicrosAfter(state, job, task.subject()))
+                                .orElseGet(() ->
+                                        LateBackup.newestAvailableMicros(
+                                                state,
+                                                client.id(),
+                                                machine.peer(),
+                                                task.subject(),
+                                                now));
                 try {
                     context.stateStore()
                             .submit(
@@ -405,7 +407,7 @@ final class TaskWorker {
                                                     List.of(task.subject()),
                                                     machine,
                                                     now,
-                                                    _ -> Math.max(restored, known))
+                                                    _ -> known)
                                             .toCommand());
                 } catch (ApiException e) {
                     throw ApiException.unavailable(

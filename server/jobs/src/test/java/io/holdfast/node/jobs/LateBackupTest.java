@@ -315,6 +315,29 @@ class LateBackupTest {
         assertThat(late()).hasSize(1);
     }
 
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void oneStaysLateWhenTheStandInServesAgainFromItsOwnBackup(boolean returnsFirst) {
+        putIntoService();
+        dr.pass(Duration.ofHours(1));
+        JobRecord own = backUp(dr, "/data");
+        dr.pass(Duration.ofHours(1));
+        dr.apply(
+                MachinesInService.of(dr.state(), TestCluster.CRIT)
+                        .withMachineInService(List.of("/data"), Site.LOCAL, dr.now(), _ -> 0)
+                        .toCommand());
+        Runnable comeBack = () -> dr.handOver("l1", local).apply(adoption).markProtected(stranded);
+        if (returnsFirst) {
+            comeBack.run();
+        }
+        dr.pass(Duration.ofHours(1));
+        finish(restore(own, null, null, "/data", Overwrite.CHANGED));
+        if (!returnsFirst) {
+            comeBack.run();
+        }
+        assertThat(late()).hasSize(1);
+    }
+
     @Test
     void oneThatWasRestoredOntoTheStandInIsNot() {
         dr.handOver("l1", local).apply(adoption);
