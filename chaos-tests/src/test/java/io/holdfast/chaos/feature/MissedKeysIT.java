@@ -56,6 +56,27 @@ class MissedKeysIT {
     }
 
     @Test
+    void anAgentThatMissedARotationRestoresAtTheFirstAttempt() throws Exception {
+        cluster.processes.kill(List.of("agent-crit-dr"));
+        rotate(0, "--keep-ca");
+        UUID backup = cluster.backup();
+        cluster.awaitAllProtected();
+        cluster.says(0, "switchover", "--to", "dr", "--yes");
+        cluster.launch.startAgent("crit-dr");
+
+        run(0, "restore", backup, "--target", cluster.folder.resolve("late"));
+    }
+
+    @Test
+    void keysAreRotatedRightAfterTheWayHome() throws Exception {
+        cluster.says(0, "switchover", "--to", "dr", "--yes");
+        cluster.awaitStatus(s -> s.activeSite().equals("dr") && s.replication().equals("SYNC"));
+        cluster.says(0, "switchover", "--to", "local", "--yes");
+
+        rotate(0, "--keep-ca");
+    }
+
+    @Test
     void aRevokedAgentGetsNeitherACertificateNorAKey() throws Exception {
         add("before", "--roaming");
         add("after", "--roaming");

@@ -1,11 +1,13 @@
 package io.holdfast.node.cli.enrolment;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
+import java.time.Duration;
 import java.util.Set;
 import picocli.CommandLine.Option;
 
@@ -13,6 +15,9 @@ import picocli.CommandLine.Option;
 public final class UnprotectedKeyOption {
     public static final String RISK_WARNING =
             "If DR takes over without the new keys, it cannot back up these clients until they are enrolled again.";
+
+    /** After a switchover, replication resumes within this time. */
+    private static final int MAX_WAIT_SECONDS = 60;
 
     @Option(
             names = "--accept-unprotected-key",
@@ -25,13 +30,31 @@ public final class UnprotectedKeyOption {
             return;
         }
         StatusView status = cluster.write(api -> api.status());
-        if (status.activeSite().equals(Site.LOCAL.word())
-                && Set.of("ASYNC", "ASYNC_WAIT").contains(status.replication())) {
-            throw CliException.refused(
-                    "DR is unreachable, and would not get the new keys; nothing was changed. "
-                            + RISK_WARNING,
-                    "Repeat this when DR is back, or add --accept-unprotected-key.");
+        for (int waited = 0; isDrBehind(status); waited++) {
+            boolean answers =
+                    status.members().stream()
+                            .anyMatch(m -> m.reachable() && m.site().equals(Site.DR.word()));
+            if (!answers || waited == MAX_WAIT_SECONDS) {
+                throw CliException.refused(
+                        "DR %s, and would not get the new keys; nothing was changed. %s"
+                                .formatted(
+                                        answers
+                                                ? "answers but does not replicate"
+                                                : "is unreachable",
+                                        RISK_WARNING),
+                        "Repeat this when DR is back, or add --accept-unprotected-key.");
+            }
+            if (waited == 0) {
+                cluster.note("Waiting for DR to replicate again (Ctrl-C to cancel).");
+            }
+            Uninterruptibles.sleepUninterruptibly(Duration.ofSeconds(1));
+            status = cluster.write(api -> api.status());
         }
+    }
+
+    private static boolean isDrBehind(StatusView status) {
+        return status.activeSite().equals(Site.LOCAL.word())
+                && Set.of("ASYNC", "ASYNC_WAIT").contains(status.replication());
     }
 
     /** Marks a client's dedup domain move as waiting for DR, unless the risk is accepted. */

@@ -66,18 +66,19 @@ public final class DedupDomainMoveSender {
     }
 
     /**
-     * Ensures that a backup's agent has applied its client's domain move, if there is one.
+     * Gives a job's agent its client's domain move, if there is one. An agent that was away may lack the keys of the newest
+     * backups.
      *
-     * @throws ApiException if the agent cannot apply it
+     * @throws ApiException if the agent of a backup cannot apply it; a restore may not need it
      */
-    static void deliverBeforeBackup(JobRecord job, StateQueries queries, NodeRpcClients rpcClients)
+    static void deliverBeforeJob(JobRecord job, StateQueries queries, NodeRpcClients rpcClients)
             throws RemoteException {
         Optional<Resource> client =
                 queries.state()
                         .resource(job.client())
                         .map(r -> r.resource())
-                        .filter(_ -> job.isBackup());
-        if (client.isPresent() && waitsForDr(queries.state(), client.get())) {
+                        .filter(_ -> job.isBackup() || job.isRestore());
+        if (job.isBackup() && client.isPresent() && waitsForDr(queries.state(), client.get())) {
             throw ApiException.refused(
                     "Client " + client.get().name() + " makes no backup until DR has its new key",
                     "Bring DR back, or accept the risk: holdfast key release");
@@ -104,7 +105,7 @@ public final class DedupDomainMoveSender {
                         ? queries.activeSite()
                         : Site.LOCAL;
         Optional<ApiException> failure = failureOf(client.orElseThrow(), site, move.get(), reply);
-        if (failure.isPresent()) {
+        if (failure.isPresent() && job.isBackup()) {
             throw failure.get();
         }
     }

@@ -472,7 +472,7 @@ public final class JobRunner implements AutoCloseable {
         Context before = follower.preparationContext.attach();
         try {
             preparation.prepare(job, line -> progressTracker.appendLog(job.id(), line));
-            DedupDomainMoveSender.deliverBeforeBackup(job, stateStore.queries(), rpcClients);
+            DedupDomainMoveSender.deliverBeforeJob(job, stateStore.queries(), rpcClients);
         } catch (ApiException | RemoteException e) {
             if (!follower.timeouts.isStopRequested()) {
                 throw e;
