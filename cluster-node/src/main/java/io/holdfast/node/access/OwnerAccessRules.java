@@ -246,7 +246,7 @@ final class OwnerAccessRules {
     private JobView backUp(Requests.Backup request) {
         Resource client = ownedClient(request.client());
         require(
-                request.source() == null && !request.snapshot(),
+                request.source() == null && !request.snapshot() && !request.acceptMissing(),
                 "choose what is backed up, or how");
         var backup =
                 new Requests.Backup(

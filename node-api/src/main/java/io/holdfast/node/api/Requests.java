@@ -41,6 +41,7 @@ public final class Requests {
      * @param operation becomes the job's id when it is a UUIDv7 that is not taken; absent: a new one
      * @param snapshot whether to read from a snapshot even if the client is not configured to
      * @param output an identifier: the backup is refused unless it writes there; absent: wherever its client's backups go
+     * @param acceptMissing whether a source that has shrunk or lost a disk is meant to be so from now on
      */
     public record Backup(
             String client,
@@ -48,11 +49,12 @@ public final class Requests {
             String level,
             @Nullable UUID operation,
             boolean snapshot,
-            @Nullable String output) {
+            @Nullable String output,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean acceptMissing) {
 
         public Backup(
                 String client, @Nullable String source, String level, @Nullable UUID operation) {
-            this(client, source, level, operation, false, null);
+            this(client, source, level, operation, false, null, false);
         }
     }
 

@@ -37,6 +37,12 @@ public final class BackupCommand extends ApiCommand {
     private boolean full;
 
     @Option(
+            names = "--accept-missing",
+            description =
+                    "Accept that a source has shrunk or lost a disk. Earlier backups, which have that data, then expire by their policy.")
+    private boolean acceptMissing;
+
+    @Option(
             names = "--source",
             paramLabel = "PATH",
             description = "Back up this source instead of the client's: a path, or METHOD://NAME.")
@@ -60,7 +66,15 @@ public final class BackupCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) {
         GreenAt wanted = waitLevel == null ? null : GreenAt.ofWord(waitLevel);
         UUID id = JobCommandSupport.newId();
-        var request = new Requests.Backup(client, source, full ? "full" : "incremental", id);
+        var request =
+                new Requests.Backup(
+                        client,
+                        source,
+                        full ? "full" : "incremental",
+                        id,
+                        false,
+                        null,
+                        acceptMissing);
         JobView job = JobCommandSupport.start(cluster, id, api -> api.startBackup(request));
         if (shouldWait) {
             job =

@@ -108,7 +108,8 @@ public final class JobCommand {
                             full ? "full" : "incremental",
                             id,
                             named.isEmpty() && input.has("snap"),
-                            target.toString());
+                            target.toString(),
+                            false);
             return api -> api.startBackup(request);
         }
 

@@ -119,6 +119,9 @@ public record JobService(
         if (request.output() != null) {
             OutputIdentifierCheck.check(queries, client, job, Identifier.parse(request.output()));
         }
+        if (request.acceptMissing()) {
+            job = JobPlanner.acceptingMissing(job);
+        }
         job =
                 ExpiryLockPlanner.withLock(
                         queries,

@@ -345,8 +345,7 @@ public final class WalShipping {
                     client.name(),
                     source);
             startBackup.accept(
-                    new Requests.Backup(
-                            client.name(), WalSource.baseOf(source), "full", null, false, null));
+                    new Requests.Backup(client.name(), WalSource.baseOf(source), "full", null));
         } else if (!(needsBase && rules.isBaseRunning())
                 && rules.isDue(state.epoch(), clock.instant())) {
             Job job = plan(queries, client, source);

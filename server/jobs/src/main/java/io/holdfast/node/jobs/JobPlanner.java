@@ -48,6 +48,8 @@ public final class JobPlanner {
     /** The method that reads a snapshot. A method's name is the first param. */
     private static final Positional SNAPSHOT_METHOD = new Positional("snap");
 
+    private static final KeyValue ACCEPTS_MISSING = new KeyValue("accepts", "missing");
+
     private JobPlanner() {}
 
     /** @throws ApiException if the text is not a valid grant */
@@ -176,6 +178,15 @@ public final class JobPlanner {
         sources.forEach(source -> params.add(new KeyValue(Source.PARAM, source)));
         Identifier input = new Identifier(old.endpoint(), old.method(), params, old.location());
         return new Job(backup.id(), Optional.empty(), List.of(new Job.Pair(input, pair.output())));
+    }
+
+    /** Returns a copy of a backup job that is successful even if its sources have shrunk or lost a disk. */
+    public static Job acceptingMissing(Job backup) {
+        return withOutputParams(backup, List.of(ACCEPTS_MISSING));
+    }
+
+    static boolean acceptsMissing(Job backup) {
+        return backup.pairs().getFirst().output().params().contains(ACCEPTS_MISSING);
     }
 
     /** Returns a copy of a backup job that reads from a snapshot. */

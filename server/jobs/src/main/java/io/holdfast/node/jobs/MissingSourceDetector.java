@@ -3,7 +3,6 @@ package io.holdfast.node.jobs;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Sizes;
-import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
@@ -24,7 +23,7 @@ import java.util.stream.Stream;
 
 /**
  * Detects missing source data by comparing a backup with earlier ones: an unmounted disk looks like an empty folder. Such a
- * piece is kept with a warning, but does not count as the client's newest good backup. A manual full backup accepts the change
+ * piece is kept with a warning, but does not count as the client's newest good backup. {@code --accept-missing} accepts the change
  * and becomes the new baseline. An instance is one finding. Pure.
  *
  * @param source a path on the client, or a named source
@@ -76,7 +75,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     /** Returns the missing or shrunken sources and the missing disks of a completed backup. */
     static List<MissingSourceDetector> detect(ClusterState state, JobRecord job, Outcome outcome) {
         List<String> sources = countedSources(job, outcome.getSourceFilesCount());
-        boolean resetsBaseline = resetsBaseline(job);
+        boolean resetsBaseline = JobPlanner.acceptsMissing(job.job());
         List<MissingSourceDetector> findings = new ArrayList<>();
         if (sources.isEmpty()) {
             if (!resetsBaseline) {
@@ -110,13 +109,6 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
         return numberOfCounts == 1 && Source.of(JobPlanner.input(job)).isPresent()
                 ? sources(job)
                 : Source.several(JobPlanner.input(job));
-    }
-
-    /** Whether the job is a manual full backup, which accepts all changes. A data owner's backup never does. */
-    private static boolean resetsBaseline(JobRecord job) {
-        return job.level().equals("full")
-                && !ScheduledJobIds.isScheduledJob(job.id(), job.client())
-                && !ClientOwnership.isOwnerJob(job);
     }
 
     private static Optional<MissingSourceDetector> checkTotals(
@@ -192,7 +184,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
 
     /** Returns the mount points that a backup's sources had when they were last backed up. */
     static List<String> expectedMountPoints(ClusterState state, JobRecord job) {
-        if (resetsBaseline(job)) {
+        if (JobPlanner.acceptsMissing(job.job())) {
             return List.of();
         }
         List<String> sources = sources(job);
@@ -218,7 +210,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     }
 
     /** Returns a source's file count in a backup; empty if the source is absent or incomplete there. */
-    private static Optional<Long> fileCount(JobRecord job, String source) {
+    static Optional<Long> fileCount(JobRecord job, String source) {
         Map<String, String> optional = job.row().map(CatalogRecord::optional).orElseThrow();
         if (optional.getOrDefault(JobRecord.MISSING_SOURCES_KEY, "")
                 .lines()
@@ -371,7 +363,8 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
         String location = Source.place(JobPlanner.input(job));
         String sourceOption =
                 location.equals(client.backupRoot()) ? "" : " --source " + shellQuote(location);
-        String acceptCommand = "holdfast backup %s --full".formatted(client.name() + sourceOption);
+        String acceptCommand =
+                "holdfast backup %s --accept-missing".formatted(client.name() + sourceOption);
         return switch (kind) {
             case GONE -> {
                 if (Source.isNamed(source)) {

@@ -96,8 +96,6 @@ record OtherMachineBackups(
                 JobMachine.onOtherMachine(
                         JobPlanner.repeatBackup(queries, client, requested.job(), id),
                         requested.openedMicros() - 1);
-        // Incremental, because a manual full backup would accept shrunken sources on the other
-        // machine too.
         stateStore.submit(
                 new StateCommand.JobOpened(job, requested.kind(), client.id(), "incremental"), id);
         follow.accept(id);

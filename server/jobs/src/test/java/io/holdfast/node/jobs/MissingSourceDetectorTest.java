@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.jobs.MissingSourceDetector.Kind;
-import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
@@ -15,7 +14,6 @@ import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.Uuid7;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -44,23 +42,28 @@ class MissingSourceDetectorTest {
         assertThat(next(4, "incremental", 99))
                 .containsExactly(new MissingSourceDetector("/data", Kind.FILES, 200, 99));
         assertThat(next(5, "incremental", 100)).isEmpty();
-        assertThat(next(6, "full", 0)).as("ordered by hand").isEmpty();
+        assertThat(next(6, "full", 0)).as("reading everything accepts nothing").hasSize(1);
+        assertThat(detectNone(accepting(7, "/data", List.of()))).isEmpty();
     }
 
-    @Test
-    void aDataOwnersFullBackupDoesNotSayThatTheLossIsMeant() {
-        cluster.complete(cluster.backup(TestCluster.CRIT, 1), 200);
-        UUID id = ClientOwnership.jobId(Uuid7.of(2, 2, 2), TestCluster.CRIT);
-        StateQueries record = cluster.lookup();
-        JobRecord job =
-                cluster.open(
+    private List<MissingSourceDetector> detectNone(JobRecord job) {
+        return MissingSourceDetector.detect(cluster.state(), job, Outcome.getDefaultInstance());
+    }
+
+    private JobRecord accepting(int number, String root, List<String> parts) {
+        StateQueries queries = cluster.lookup();
+        return cluster.open(
+                JobPlanner.acceptingMissing(
                         JobPlanner.backup(
-                                record, record.client("crit"), id, JobPlanner.pieceIdFor(id)),
-                        "backup",
-                        TestCluster.CRIT,
-                        "full");
-        assertThat(MissingSourceDetector.detect(cluster.state(), job, Outcome.getDefaultInstance()))
-                .containsExactly(new MissingSourceDetector("/data", Kind.FILES, 200, 0));
+                                queries,
+                                queries.client("crit"),
+                                root,
+                                parts,
+                                TestCluster.jobId(number),
+                                TestCluster.pieceId(number))),
+                "backup",
+                TestCluster.CRIT,
+                "incremental");
     }
 
     @Test
@@ -74,10 +77,10 @@ class MissingSourceDetectorTest {
         JobRecord job = cluster.backup(TestCluster.CRIT, 1, "incremental");
         MissingSourceDetector shrunk = new MissingSourceDetector("/data", Kind.FILES, 200, 0);
         assertThat(shrunk.warningMessage(job, crit()))
-                .endsWith("accept it with: holdfast backup crit --full");
+                .endsWith("accept it with: holdfast backup crit --accept-missing");
         cluster.set(TestCluster.CRIT, Map.of("sourcePath", "/srv"));
         assertThat(shrunk.warningMessage(job, crit()))
-                .endsWith("accept it with: holdfast backup crit --source /data --full");
+                .endsWith("accept it with: holdfast backup crit --source /data --accept-missing");
     }
 
     private ClientResource crit() {
@@ -118,7 +121,7 @@ class MissingSourceDetectorTest {
         assertThat(next(2, "incremental", 1)).isEmpty();
         assertThat(next(3, "incremental", 0))
                 .containsExactly(new MissingSourceDetector("/data", Kind.FILES, 3, 0));
-        assertThat(next(4, "full", 0)).as("ordered by hand").isEmpty();
+        assertThat(detectNone(accepting(4, "/data", List.of()))).isEmpty();
     }
 
     @Test
@@ -167,7 +170,7 @@ class MissingSourceDetectorTest {
             assertThat(ended.isGoodBackup()).isFalse();
             assertThat(ended.row().orElseThrow().optional()).containsEntry("lacks", "/data/db");
         }
-        JobRecord meant = cluster.backup(TestCluster.CRIT, 4, "full");
+        JobRecord meant = accepting(4, "/data", List.of());
         assertThat(endWith(meant, mounts(List.of(), disk)).isGoodBackup()).isTrue();
         assertThat(
                         MissingSourceDetector.expectedMountPoints(
@@ -232,7 +235,7 @@ class MissingSourceDetectorTest {
         assertThat(end(ofBoth(3, "incremental"), 1000L, 0L).isGoodBackup())
                 .as("what is lost stays lost")
                 .isFalse();
-        assertThat(end(ofBoth(4, "full"), 1000L, 0L).isGoodBackup()).as("by hand").isTrue();
+        assertThat(end(accepting(4, "/srv", SOURCES), 1000L, 0L).isGoodBackup()).isTrue();
         assertThat(end(ofBoth(5, "incremental"), 1000L, 3L).isGoodBackup()).isTrue();
         assertThat(end(ofBoth(6, "incremental"), 1000L, 0L).isGoodBackup())
                 .as("few files come and go")
@@ -245,7 +248,8 @@ class MissingSourceDetectorTest {
 
     @Test
     void aSourceThatIsNotThereIsMissedHoweverTheBackupWasOrdered() {
-        JobRecord first = end(ofBoth(1, "full"), 5L, -1L);
+        cluster.set(TestCluster.CRIT, Map.of("sourcePath", String.join("\n", SOURCES)));
+        JobRecord first = end(accepting(1, "/srv", SOURCES), 5L, -1L);
         assertThat(first.isGoodBackup()).isFalse();
         assertThat(first.row().orElseThrow().optional()).containsEntry("lacks", "/srv/b");
         assertThat(
