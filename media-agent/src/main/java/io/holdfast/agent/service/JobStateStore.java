@@ -72,7 +72,7 @@ public final class JobStateStore {
                                 .setState(Outcome.State.FAILED)
                                 .setReason(EndReason.AGENT_STOPPED.word())
                                 .setMessage(
-                                        "The agent restarted while job %s was running; what it sent is kept by the storage. Run the job again. If it was a restore, add --overwrite; for files, --overwrite changed"
+                                        "The agent restarted while job %s was running. Run the job again. If it was a restore, add --overwrite; for files, --overwrite changed"
                                                 .formatted(job))
                                 .build());
             } else {

@@ -28,7 +28,6 @@ import io.holdfast.agent.stream.StreamBackup;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.TempFileFolder;
-import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -47,9 +46,7 @@ import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -111,20 +108,6 @@ final class JobTaskFactory {
         };
     }
 
-    /** Whoever could read one backup of a system would otherwise have this agent's keys, also after a key rotation. */
-    private BackupOrder withoutIdentity(BackupOrder order) {
-        Path folder = options.tls().folder().orElse(null);
-        if (folder == null) {
-            return order;
-        }
-        try {
-            String pattern = BackupRules.literalPattern(folder.toRealPath().toString());
-            return order.toBuilder().addExclude(pattern).build();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
     private JobTask backupTask(UUID id, JobOrder order, BackupOrder backupOrder, Epoch epoch) {
         Identifier input = Identifier.parse(order.getInput());
         Identifier output = Identifier.parse(order.getOutput());
@@ -146,6 +129,7 @@ final class JobTaskFactory {
                         .withScratchFolder(new TempFileFolder(options.dataDir()))
                         .withWorkers(options.workers());
         ClientKeys keys = options.keys().get();
+        boolean isUndoCopy = backupOrder.getLevel().equals(UndoCopy.LEVEL);
         Method.Backup backup =
                 new Method.Backup(
                         input,
@@ -153,10 +137,12 @@ final class JobTaskFactory {
                         keys,
                         incremental,
                         epoch,
-                        input.has(Source.LOCAL_FILE_SYSTEMS)
-                                ? withoutIdentity(backupOrder)
-                                : backupOrder);
-        boolean isUndoCopy = backupOrder.getLevel().equals(UndoCopy.LEVEL);
+                        options.tls()
+                                .folder()
+                                .filter(_ -> !isUndoCopy)
+                                .map(identity ->
+                                        IdentityExclusion.addTo(backupOrder, input, identity))
+                                .orElse(backupOrder));
         Method.Transfer transfer =
                 isUndoCopy
                         ? UndoCopyBackup.of(backup, methods, options.dataDir())
@@ -241,7 +227,7 @@ final class JobTaskFactory {
                 EndReason.STORAGE_UNREACHABLE,
                 "Storage "
                         + storage
-                        + " does not answer. Data already stored is kept. Start it, or fix the connection, then run the job again; only missing data is sent");
+                        + " does not answer. Data already stored is kept. Start it, or fix the connection, then run the job again");
     }
 
     /** Returns the names and versions of the methods that handle an input. */
