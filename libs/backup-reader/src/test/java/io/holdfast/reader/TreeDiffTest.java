@@ -210,4 +210,22 @@ class TreeDiffTest {
                                 .build());
         assertThat(ChangeCounter.count(older, newer, _ -> false, () -> true).getPartial()).isTrue();
     }
+
+    @Test
+    void filesUnderDifferentKeysAreComparedByContent() throws IOException {
+        String large = "x".repeat(600_000);
+        MemoryPiece rotated = new MemoryPiece();
+        PieceReader older =
+                memory.open(
+                        memory.file("edited", large + "a"),
+                        memory.file("large", large + "a"),
+                        memory.file("small", "s"));
+        PieceReader newer =
+                rotated.open(
+                        rotated.file("edited", large + "b"),
+                        rotated.file("large", large + "a"),
+                        rotated.file("small", "s"));
+
+        assertThat(diff(older, newer)).containsExactly("CHANGED edited");
+    }
 }

@@ -105,6 +105,10 @@ public final class DiffCommand extends BackupReadCommand {
         if (was.isEmpty() && is.isEmpty()) {
             throw notInBackup(newer);
         }
+        if (!TreeDiff.haveComparableChunks(one, other)) {
+            output.note(
+                    "These backups have different keys or chunk sizes, so files of equal size are read from both.");
+        }
         Report report = new Report(newer.absolutePath(), output);
         TreeDiff.compare(one, was.orElse(null), other, is.orElse(null), report);
         output.result(

@@ -27,6 +27,8 @@ public final class TreeDiff {
     /** The largest file that may share a chunk. */
     private static final int MAX_SHARED_FILE_BYTES = 1024;
 
+    private static final int COMPARE_BYTES = 256 << 10;
+
     /** How an entry differs. */
     public enum Kind {
         ADDED,
@@ -130,7 +132,7 @@ public final class TreeDiff {
     }
 
     /** Whether both pieces use the same key and chunking, so that equal files have equal chunks. */
-    static boolean haveComparableChunks(PieceReader older, PieceReader newer) {
+    public static boolean haveComparableChunks(PieceReader older, PieceReader newer) {
         return older.header().domain().equals(newer.header().domain())
                 && older.header().chunking().equals(newer.header().chunking());
     }
@@ -227,16 +229,21 @@ public final class TreeDiff {
         return oldEntry.attributes().equals(newEntry.attributes()) ? null : Kind.METADATA;
     }
 
-    /** Release 0.2 gave no digest to a file in a shared chunk, whose id changes with its neighbours. Such files are read. */
+    /**
+     * Reads the files whose ids say nothing: those under different keys, and those of release 0.2 in a shared chunk, whose id
+     * changes with its neighbours.
+     */
     private boolean hasSameContent(byte[] path, ManifestEntry oldEntry, ManifestEntry newEntry)
             throws IOException {
         if (oldEntry.contentId() == newEntry.contentId()) {
             return true;
         }
-        if (!readsContent
-                && newEntry.type() == ManifestEntry.Type.FILE
-                && (oldEntry.digest() == 0 || newEntry.digest() == 0)
-                && !haveComparableChunks(older, newer)) {
+        boolean hasOtherChunks =
+                newEntry.type() == ManifestEntry.Type.FILE && !haveComparableChunks(older, newer);
+        if (hasOtherChunks && readsContent) {
+            return hasSameBytes(oldEntry, newEntry);
+        }
+        if (hasOtherChunks && (oldEntry.digest() == 0 || newEntry.digest() == 0)) {
             boolean same =
                     oldEntry.attributes().modified().equals(newEntry.attributes().modified());
             if (same) {
@@ -252,11 +259,26 @@ public final class TreeDiff {
                 || (oldEntry.digest() != 0 && newEntry.digest() != 0)) {
             return false;
         }
-        if (!readsContent) {
-            return oldEntry.attributes().equals(newEntry.attributes());
-        }
+        return readsContent
+                ? hasSameBytes(oldEntry, newEntry)
+                : oldEntry.attributes().equals(newEntry.attributes());
+    }
+
+    private boolean hasSameBytes(ManifestEntry oldEntry, ManifestEntry newEntry)
+            throws IOException {
+        FileContent one = new FileContent(older, oldEntry);
+        FileContent other = new FileContent(newer, newEntry);
+        ByteBuffer was = ByteBuffer.allocate((int) Math.min(COMPARE_BYTES, newEntry.size()));
+        ByteBuffer is = ByteBuffer.allocate(was.capacity());
         try {
-            return Arrays.equals(content(older, oldEntry), content(newer, newEntry));
+            for (long position = 0; position < newEntry.size(); position += was.capacity()) {
+                one.read(position, was.clear());
+                other.read(position, is.clear());
+                if (!was.flip().equals(is.flip())) {
+                    return false;
+                }
+            }
+            return true;
         } catch (StoreException e) {
             return false; // not known to be the same
         }
@@ -270,12 +292,6 @@ public final class TreeDiff {
         } catch (UncheckedIOException e) {
             return false; // not known to be the same
         }
-    }
-
-    private static byte[] content(PieceReader piece, ManifestEntry file) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
-        new FileContent(piece, file).read(0, bytes);
-        return bytes.array();
     }
 
     private static Optional<Reference> subtree(@Nullable ManifestEntry entry) {
