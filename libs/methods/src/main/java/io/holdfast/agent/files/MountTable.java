@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +19,7 @@ public final class MountTable {
     private static final List<String> READ_ONLY_IMAGES =
             List.of("squashfs", "iso9660", "udf", "erofs");
 
-    /** In the order of mounting. */
+    /** In the kernel's order. */
     private final Map<Path, Mount> mountsByPoint = new LinkedHashMap<>();
 
     /**
@@ -109,12 +110,14 @@ public final class MountTable {
             return Optional.of(mount.type() + " is mounted here, which is no local disk");
         }
         // Each subvolume of btrfs is mounted like a folder of another one.
+        // A copied mount namespace lists a bind mount before its original, so order only breaks
+        // ties.
         return mountsByPoint.values().stream()
-                .takeWhile(earlier -> !earlier.equals(mount) && !mount.type().equals("btrfs"))
-                .filter(earlier -> earlier.device().equals(mount.device()))
-                .filter(earlier -> mount.root().startsWith(earlier.root()))
-                .findFirst()
-                .map(earlier -> earlier.point().resolve(earlier.root().relativize(mount.root())))
+                .filter(other ->
+                        other.device().equals(mount.device()) && !mount.type().equals("btrfs"))
+                .filter(other -> mount.root().startsWith(other.root()))
+                .min(Comparator.comparingInt(other -> other.root().getNameCount()))
+                .map(widest -> widest.point().resolve(widest.root().relativize(mount.root())))
                 .filter(original -> !original.equals(point))
                 .map(original -> "this is a bind mount of " + original);
     }

@@ -24,6 +24,8 @@ class LocalFileSystemsTest {
                             28 20 0:31 /@home /home rw - btrfs /dev/sdb rw
                             29 21 0:4 net:[4026532] /run/netns/a rw - nsfs nsfs rw
                             30 20 0:32 / /tank rw - zfs tank rw
+                            31 20 253:2 /mysql /var/lib/mysql rw - xfs /dev/mapper/vg-data rw
+                            32 20 253:2 / /data rw - xfs /dev/mapper/vg-data rw
                             """));
 
     private static byte[] path(String text) {
@@ -35,7 +37,8 @@ class LocalFileSystemsTest {
         "run, tmpfs is mounted",
         "mnt/nfs, nfs4 is mounted",
         "snap/core, squashfs is mounted",
-        "var/my www, bind mount of /srv/www"
+        "var/my www, bind mount of /srv/www",
+        "var/lib/mysql, bind mount of /data/mysql"
     })
     void otherMountsAreKeptAsEmptyFolders(String point, String reason) {
         assertThat(LOCAL.skipReason(path(point))).contains(reason);
@@ -44,7 +47,7 @@ class LocalFileSystemsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"srv", "usr", "pool", "home", "tank", "running", "mnt"})
+    @CsvSource({"srv", "usr", "pool", "home", "tank", "data", "running", "mnt"})
     void localDisksAreRead(String folder) {
         assertThat(LOCAL.skipReason(path(folder))).isEmpty();
         assertThat(LOCAL.contains(path(folder + "/file"))).isTrue();
