@@ -492,28 +492,43 @@ final class S3Bucket implements Bucket {
 
     @Override
     public void lock(String key, String version, Instant until) throws IOException {
-        if (lockedUntil(key, version).filter(end -> !end.isBefore(until)).isPresent()) {
+        Optional<ObjectLockRetention> present = retention(key, version);
+        Optional<Instant> longer =
+                present.map(ObjectLockRetention::retainUntilDate)
+                        .filter(end -> !end.isBefore(until));
+        // A bucket's default retention may be in governance mode, which an administrator can
+        // bypass.
+        boolean isGoverned =
+                present.filter(lock ->
+                                lock.mode() == ObjectLockRetentionMode.GOVERNANCE
+                                        && isLockActive(lock))
+                        .isPresent();
+        if (longer.isPresent() && !isGoverned) {
             return;
         }
         String id = requestVersionId(version);
         ObjectLockRetention retention =
                 ObjectLockRetention.builder()
                         .mode(ObjectLockRetentionMode.COMPLIANCE)
-                        .retainUntilDate(until)
+                        .retainUntilDate(longer.orElse(until))
                         .build();
         var _ =
                 call(
                         "lock an object in",
-                        "s3:PutObjectRetention",
+                        isGoverned
+                                ? "s3:PutObjectRetention and s3:BypassGovernanceRetention"
+                                : "s3:PutObjectRetention",
                         () ->
                                 s3.putObjectRetention(r ->
                                         r.bucket(bucketName)
                                                 .key(fullKey(key))
                                                 .versionId(id)
+                                                .bypassGovernanceRetention(
+                                                        isGoverned ? Boolean.TRUE : null)
                                                 .retention(retention)));
     }
 
-    private Optional<Instant> lockedUntil(String key, String version) throws IOException {
+    private Optional<ObjectLockRetention> retention(String key, String version) throws IOException {
         String id = requestVersionId(version);
         return call(
                 "read a lock in",
@@ -526,7 +541,7 @@ final class S3Bucket implements Bucket {
                                                                 .key(fullKey(key))
                                                                 .versionId(id))
                                                 .retention())
-                                .map(ObjectLockRetention::retainUntilDate);
+                                .filter(lock -> lock.retainUntilDate() != null);
                     } catch (S3Exception e) {
                         if (NO_LOCK_CODES.contains(S3ErrorMessages.errorCode(e))) {
                             return Optional.empty();
@@ -542,7 +557,7 @@ final class S3Bucket implements Bucket {
         String id = requestVersionId(version);
         try {
             if (features().locks()
-                    && lockedUntil(key, version).filter(this::isLockActive).isPresent()) {
+                    && retention(key, version).filter(this::isLockActive).isPresent()) {
                 return false;
             }
             var _ =
@@ -558,8 +573,8 @@ final class S3Bucket implements Bucket {
         return true;
     }
 
-    private boolean isLockActive(Instant lock) {
-        return lock.plus(MAX_CLOCK_SKEW).isAfter(Instant.now());
+    private boolean isLockActive(ObjectLockRetention lock) {
+        return lock.retainUntilDate().plus(MAX_CLOCK_SKEW).isAfter(Instant.now());
     }
 
     @Override

@@ -97,6 +97,44 @@ class ObjectLockIT extends BucketContractTest {
     }
 
     @Test
+    void aLongerDefaultRetentionInGovernanceModeIsNoLock() throws IOException {
+        try (S3Client owner = server.client()) {
+            owner.createBucket(r -> r.bucket("governed").objectLockEnabledForBucket(true));
+            owner.putObjectLockConfiguration(r ->
+                    r.bucket("governed")
+                            .objectLockConfiguration(c ->
+                                    c.objectLockEnabled("Enabled")
+                                            .rule(rule ->
+                                                    rule.defaultRetention(
+                                                            d -> d.mode("GOVERNANCE").days(30)))));
+            bucket.close();
+            bucket =
+                    S3Server.OPENER.open(
+                            BucketSettings.parse(
+                                    server.settings()
+                                            .text()
+                                            .replace("s3://backups", "s3://governed")));
+            String version = create("packs/a", "a");
+
+            bucket.lock("packs/a", version, Instant.now().plus(Duration.ofDays(1)));
+
+            String key =
+                    owner.listObjectVersions(r -> r.bucket("governed")).versions().stream()
+                            .filter(v -> v.versionId().equals(version))
+                            .findFirst()
+                            .orElseThrow()
+                            .key();
+            assertThatThrownBy(() ->
+                            owner.deleteObject(r ->
+                                    r.bucket("governed")
+                                            .key(key)
+                                            .versionId(version)
+                                            .bypassGovernanceRetention(true)))
+                    .isInstanceOf(S3Exception.class);
+        }
+    }
+
+    @Test
     void idsThatNoListingHasAreNotKept() throws IOException {
         try (FaultProxy proxy = new FaultProxy(server.port)) {
             FaultProxy.Fault madeUp =
