@@ -153,28 +153,31 @@ public final class ExternalProgram {
         if (user.isEmpty() || user.equals(System.getProperty("user.name"))) {
             return List.of();
         }
-        List<String> groups;
+        List<String> ids;
         try {
             JobMonitor quiet = new JobMonitor((_, _, _) -> {});
-            groups =
+            ids =
                     List.of(
+                            "--reuid=" + of("id", "-u", "--", user).runForText(quiet, ""),
                             "--regid=" + of("id", "-g", "--", user).runForText(quiet, ""),
-                            "--init-groups");
+                            // The setpriv of RHEL 7 takes only numbers, and lacks --init-groups.
+                            "--groups="
+                                    + of("id", "-G", "--", user)
+                                            .runForText(quiet, "")
+                                            .replace(' ', ','));
         } catch (JobFailed e) {
             if (!user.matches("[0-9]+")) {
                 throw new JobFailed(
                         "There is no user '" + user + "' here, as whom " + name + " is to run");
             }
-            groups =
+            ids =
                     List.of(
+                            "--reuid=" + user,
                             "--regid=" + user,
                             "--clear-groups"); // a uid without an account, as in containers
         }
         monitor.checkCancelled();
-        return Stream.of(
-                        List.of(findExecutable("setpriv"), "--reuid=" + user),
-                        groups,
-                        List.of("--"))
+        return Stream.of(List.of(findExecutable("setpriv")), ids, List.of("--"))
                 .flatMap(List::stream)
                 .toList();
     }
