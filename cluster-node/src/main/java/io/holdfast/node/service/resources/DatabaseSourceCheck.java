@@ -1,12 +1,13 @@
 package io.holdfast.node.service.resources;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourcePattern;
 import java.util.List;
 
-/** Rejects an invalid database source when it is configured, before a backup fails on it. */
+/** Rejects an invalid named source when it is configured, before a backup fails on it. */
 final class DatabaseSourceCheck {
     private DatabaseSourceCheck() {}
 
@@ -28,6 +29,17 @@ final class DatabaseSourceCheck {
             if (Source.isNamed(source)
                     && !existingSources.contains(source)
                     && !packagedMethods.contains(Source.parse(source).method())) {
+                String method = Source.parse(source).method();
+                if (!Source.BUILT_IN.contains(method) && !source.equals(ClientResource.SETTINGS)) {
+                    throw ApiException.usage(
+                            "Refused client %s: no agent can back up %s. The method '%s' is neither built in (%s) nor in the repository"
+                                    .formatted(
+                                            client,
+                                            source,
+                                            method,
+                                            String.join(", ", Source.BUILT_IN)),
+                            "Correct the name, or add the method's package first: holdfast method add --help");
+                }
                 DatabaseNames.correction(Source.parse(source))
                         .ifPresent(correction -> {
                             throw ApiException.usage(

@@ -15,4 +15,13 @@ class DatabaseSourceCheckTest {
         DatabaseSourceCheck.check("db1", sources, List.of("mysql://host/shop"), List.of());
         DatabaseSourceCheck.check("db1", List.of("disk://vol1"), List.of(), List.of("disk"));
     }
+
+    @Test
+    void aSourceOfAnUnknownKindIsRefusedUntilItsPackageIsThere() {
+        List<String> sources = List.of("/srv", "docker://vol");
+
+        assertThatThrownBy(() -> DatabaseSourceCheck.check("db1", sources, List.of(), List.of()))
+                .hasMessageContaining("no agent can back up docker://vol");
+        DatabaseSourceCheck.check("db1", sources, List.of(), List.of("docker"));
+    }
 }
