@@ -111,7 +111,7 @@ class ImportIT {
             restoresAs("r", "2024-03-" + day + "T13:00:00Z", "r-" + day);
         }
         assertThat(cluster.says(0, "retention", "show", "--pieces"))
-                .contains("imported, and kept until");
+                .containsPattern("imported, and kept until 21\\d\\d");
         assertThat(cluster.says(0, "jobs")).doesNotContain("OPEN");
     }
 

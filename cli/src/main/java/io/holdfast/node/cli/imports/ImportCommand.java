@@ -66,10 +66,9 @@ public final class ImportCommand {
                 names = "--keep",
                 paramLabel = "DAYS",
                 converter = DurationConverter.Days.class,
-                defaultValue = "30",
                 description =
-                        "For so long from now, retention leaves them alone. Then the client's policy applies, by their original times. Default: ${DEFAULT-VALUE}.")
-        int keepDays;
+                        "For so long from now, retention leaves them alone. Then the client's policy applies, by their original times. Default: until you expire them.")
+        int keepDays = MAX_KEEP_DAYS;
 
         @Mixin private CommonOptions options = new CommonOptions();
 
@@ -117,8 +116,10 @@ public final class ImportCommand {
                 var _ = importer.importBackup(owner, backup, Duration.ofDays(keepDays), null);
             }
             return importer.finish(
-                    "In %s, the policy of %s expires those that are too old for it. To keep them, see: holdfast retention set --help"
-                            .formatted(Counts.of(keepDays, "day"), owner.name()));
+                    keepDays == Base.MAX_KEEP_DAYS
+                            ? "They are kept until you expire them; see: holdfast expire --help"
+                            : "In %s, the policy of %s expires those that are too old for it. To keep them, see: holdfast retention set --help"
+                                    .formatted(Counts.of(keepDays, "day"), owner.name()));
         }
     }
 
