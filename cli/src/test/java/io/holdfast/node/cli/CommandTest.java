@@ -51,6 +51,9 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.RandomAccessFile;
 import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -1508,6 +1511,27 @@ class CommandTest {
         Result r = asked("status");
         assertThat(r.code()).as(r.err()).isEqualTo(ExitCode.DONE);
         assertThat(r.err()).contains("has not answered for 4 s: busy. Waiting (Ctrl-C to cancel).");
+    }
+
+    /** A full backlog drops connections without an answer, as a machine that is off does. */
+    @Test
+    void aMachineThatIsOffIsNotCalledBusy() throws IOException {
+        try (ServerSocket off = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                Socket _ = new Socket(off.getInetAddress(), off.getLocalPort());
+                Socket _ = new Socket(off.getInetAddress(), off.getLocalPort())) {
+            Path lost =
+                    Files.writeString(
+                            context.resolveSibling("lost.json"),
+                            Files.readString(context)
+                                    .replaceAll(
+                                            "127.0.0.1:\\d+", "127.0.0.1:" + off.getLocalPort()));
+
+            Result r = holdfast("status", "--context", lost.toString());
+
+            assertThat(r.err())
+                    .contains("No node of cluster acme answers")
+                    .doesNotContain("accepts connections");
+        }
     }
 
     /** Ctrl-C ends the command, not the job. */

@@ -226,6 +226,15 @@ public final class ClusterClient implements AutoCloseable {
                             || !needsAll && seen.stream().anyMatch(NodeHealth::hasAnswered)) {
                         break;
                     }
+                    for (NodeHealth silent : timedOutNodes(nodes, seen)) {
+                        if (!acceptsConnections(silent.node())) {
+
+                            seen.add(new NodeHealth(silent.node(), silent.api(), null, false));
+                        }
+                    }
+                    if (seen.size() == nodes.size()) {
+                        break;
+                    }
                     notices.accept(
                             formatNodes(timedOutNodes(nodes, seen))
                                     + ": accepts connections but has not answered for "
@@ -235,6 +244,7 @@ public final class ClusterClient implements AutoCloseable {
                     continue;
                 }
                 NodeHealth one = answer.get();
+                seen.removeIf(probed -> probed.node().equals(one.node()));
                 seen.add(one);
                 if (one.hasAnswered() && !needsAll) {
                     Duration grace = one.writable() ? LEADER_GRACE : STANDBY_GRACE;
