@@ -143,9 +143,9 @@ class PgWalReplayIT extends WalServers {
                                             Files.readString(
                                                     client.dir.resolve(
                                                             server.name + "/postgresql.auto.conf")))
-                                    + "\\n?holdfast.restored_by = '[-0-9a-f]+'\\n");
+                                    + "\\n?archive_mode = off\\nsynchronous_standby_names = ''\\nholdfast.restored_by = '[-0-9a-f]+'\\n"
+                                    + "max_prepared_transactions = 1100\\ntrack_commit_timestamp = on\\n");
             assertThat(client.sh("ls settings/pg_wal")).doesNotContainPattern("(?m)^00000001");
-            client.sh(settings.replace("DATA", "settings"));
             assertThat(ask(DEBIAN, "settings", "postgres", state))
                     .isEqualTo(server.sql("postgres", state))
                     .endsWith("|1050");

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -276,10 +277,54 @@ class PostgresIT extends DatabaseServers {
                 .contains("The dump is complete", "lacks the segment");
     }
 
+    @Test
+    void aRestoredServerCannotActOnProduction() throws Exception {
+        try (var server = PgTestServer.create(client, PgTestServer.DEBIAN)) {
+            server.sql(
+                    "postgres",
+                    """
+                    CREATE SUBSCRIPTION feed CONNECTION 'host=/nonexistent' PUBLICATION p WITH (connect = false);
+                    ALTER SUBSCRIPTION feed ENABLE;
+                    ALTER SYSTEM SET synchronous_standby_names = 'spare'\
+                    """);
+            Backup backup = client.backup("pgbase://" + server.name).complete();
+
+            assertThat(
+                            client.restore(backup, "pgbase://" + client.dir + "/inert")
+                                    .logOf(LogLine.Level.WARNING))
+                    .singleElement()
+                    .asString()
+                    .contains("has subscriptions");
+            assertThat(
+                            Stream.of(
+                                    "archive_mode",
+                                    "max_logical_replication_workers",
+                                    "synchronous_standby_names"))
+                    .map(name -> client.sh(PG + "postgres -D inert -C " + name))
+                    .containsExactly("off", "0", "");
+
+            client.sh(
+                    "install -d -o postgres -m 700 place; echo data-directory = $PWD/place >> agent/databases/postgres@%s.conf; mkdir place/lost+found"
+                            .formatted(server.name));
+            String place = "pgbase://" + server.name;
+            assertThat(failed(client.restore(backup, place, ClientMachine::overwrite)))
+                    .contains("rmdir", "lost+found");
+
+            client.sh("rmdir place/lost+found; ln -s $PWD/wal place/pg_wal");
+            assertThat(
+                            String.join(
+                                    "\n",
+                                    client.restore(backup, place, ClientMachine::overwrite)
+                                            .logOf(LogLine.Level.WARNING)))
+                    .contains("has subscriptions", "every write waits", "pg_wal is a link to");
+            assertThat(client.sh(PG + "postgres -D place -C archive_mode")).isEqualTo("on");
+        }
+    }
+
     private static String diaryOf(String folder) throws IOException {
         return client.sh(
                 """
-                $PGpg_ctl start -s -D $DIR -l $DIR/log -o "-k $PWD/$DIR -h '' -c archive_mode=off"
+                $PGpg_ctl start -s -D $DIR -l $DIR/log -o "-k $PWD/$DIR -h ''"
                 runuser -u postgres -- psql -XAt -h $PWD/$DIR -p $PORT -c 'TABLE diary' || true
                 runuser -u postgres -- pg_ctl stop -s -m immediate -D $DIR
                 """

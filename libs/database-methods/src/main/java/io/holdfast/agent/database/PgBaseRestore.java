@@ -70,7 +70,7 @@ final class PgBaseRestore {
             replay(goal);
             openDatabases(goal);
             syncAll();
-            String next = unloggedTablesNote() + configure(goal, PgRestoredConfig.SPARE_PORT);
+            String next = unloggedTablesNote() + configure(goal, PgRestoredConfig.Role.COPY);
             undo.commit();
             return summary("The server", lastTransaction()) + ", and stopped" + next;
         }
@@ -165,6 +165,7 @@ final class PgBaseRestore {
             throw JobFailed.refusal(
                     existing + " is not a folder; nothing was restored. Name a new one");
         }
+        PgServerFolder.refuseNewFileSystem(path);
         try (Stream<Path> entries = existing.equals(path) ? Files.list(path) : Stream.empty()) {
             if (entries.findAny().isPresent()) {
                 throw JobFailed.refusal(
@@ -456,14 +457,18 @@ final class PgBaseRestore {
     /**
      * Makes the promoted folder ready to be started.
      *
-     * @param port for a configuration that has to be generated
      * @return the part of the outcome message about the configuration and how to start the server
      */
-    String configure(PgReplayGoal goal, String port) throws IOException {
+    String configure(PgReplayGoal goal, PgRestoredConfig.Role role) throws IOException {
         PgVersion version = folder.version();
+        List<String> required = recovery(goal).requiredSettings();
         String configured =
-                PgRestoredConfig.write(folder, base, port, recovery(goal).requiredSettings());
-        PgRestoredConfig.check(folder, PgProgramLocator.best(folder.server(), "postgres", version));
+                PgRestoredConfig.write(
+                                folder, base, role, required, recovery(goal).hasSubscriptions())
+                        + PgRestoredConfig.check(
+                                folder,
+                                PgProgramLocator.best(folder.server(), "postgres", version),
+                                required);
         hasTablespaces |= !folder.tablespaceLinks().isEmpty();
         return (hasTablespaces
                         ? ". If you move the tablespaces, also with the data folder, correct the links in pg_tblspc"

@@ -85,25 +85,44 @@ final class PgDatabaseCheck {
     /** Returns a message for each database that allows connections but does not open. */
     List<String> failures() throws IOException {
         List<String> unlisted = new ArrayList<>();
-        for (String first : List.of("template1", "template0", "postgres")) {
-            Optional<String> rows =
+        Optional<String> rows =
+                queryShared(
+                        "SELECT encode(namesend(datname), 'hex') AS hex FROM pg_database WHERE datallowconn",
+                        unlisted);
+        if (rows.isEmpty()) {
+            return unlisted;
+        }
+        List<String> failures = new ArrayList<>();
+        for (MatchResult row : ROW.matcher(rows.get()).results().toList()) {
+            var _ =
                     query(
-                            first.getBytes(StandardCharsets.UTF_8),
-                            "SELECT encode(namesend(datname), 'hex') AS hex FROM pg_database WHERE datallowconn",
-                            unlisted);
+                            HexFormat.of().parseHex(row.group(1)),
+                            "SELECT count(*) FROM pg_class",
+                            failures);
+        }
+        return failures;
+    }
+
+    /** Whether a database has an enabled subscription; also if that cannot be read. */
+    boolean hasSubscriptions() throws IOException {
+        return queryShared(
+                        "SELECT '00' AS hex FROM pg_subscription WHERE subenabled LIMIT 1",
+                        new ArrayList<>())
+                .map(rows -> ROW.matcher(rows).find())
+                .orElse(true);
+    }
+
+    /** Reads a catalog that all databases share, in the first of them that opens. */
+    private Optional<String> queryShared(String statement, List<String> failures)
+            throws IOException {
+        for (String database : List.of("template1", "template0", "postgres")) {
+            Optional<String> rows =
+                    query(database.getBytes(StandardCharsets.UTF_8), statement, failures);
             if (rows.isPresent()) {
-                List<String> failures = new ArrayList<>();
-                for (MatchResult row : ROW.matcher(rows.get()).results().toList()) {
-                    var _ =
-                            query(
-                                    HexFormat.of().parseHex(row.group(1)),
-                                    "SELECT count(*) FROM pg_class",
-                                    failures);
-                }
-                return failures;
+                return rows;
             }
         }
-        return unlisted;
+        return Optional.empty();
     }
 
     private Optional<String> query(byte[] database, String statement, List<String> failures)

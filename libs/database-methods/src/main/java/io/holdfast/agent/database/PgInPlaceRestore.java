@@ -82,6 +82,7 @@ final class PgInPlaceRestore {
                     ? WarmCopy.inUse(finding)
                     : JobFailed.refusal(finding + "; nothing was restored. Stop it first");
         }
+        PgServerFolder.refuseNewFileSystem(folder.path());
         Optional<String> foreign = folder.hasData() ? foreignUse() : Optional.empty();
         if (foreign.isPresent() && !stored.overwrite()) {
             throw staysWarm
@@ -142,6 +143,13 @@ final class PgInPlaceRestore {
     }
 
     private String replaceForeignData(String finding) throws IOException {
+        Path wal = folder.data().walFolder();
+        if (Files.isSymbolicLink(wal)) {
+            stored.monitor()
+                    .warn(
+                            "%s is a link to %s, which a restore leaves alone. The restored server has its WAL in the data folder: move it before the start"
+                                    .formatted(wal, Files.readSymbolicLink(wal)));
+        }
         boolean fitsBeside = restoreInto(folder).bytes() < folder.path().toFile().getUsableSpace();
         if (stored.mayClearTarget()
                 && !stored.isUndoable()
@@ -307,7 +315,7 @@ final class PgInPlaceRestore {
             next =
                     ", and stopped"
                             + unloggedNote
-                            + restore.configure(goal, server.get("port").orElse("5432"));
+                            + restore.configure(goal, PgRestoredConfig.Role.SERVER);
             record.forget();
         }
         replaced.discard();

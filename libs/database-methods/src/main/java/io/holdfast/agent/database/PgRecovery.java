@@ -189,6 +189,14 @@ final class PgRecovery {
 
     /** Returns a message for each database of the promoted folder that does not open. */
     List<String> openDatabases() throws IOException {
+        return databaseCheck().failures();
+    }
+
+    boolean hasSubscriptions() throws IOException {
+        return version.atLeast(10) && databaseCheck().hasSubscriptions();
+    }
+
+    private PgDatabaseCheck databaseCheck() throws IOException {
         List<String> single =
                 new ArrayList<>(List.of(postgres.executable().toString(), "--single"));
         List<String> settings = commonSettings();
@@ -199,7 +207,7 @@ final class PgRecovery {
                         "log_line_prefix=",
                         "search_path=pg_catalog"));
         single.addAll(arguments(settings));
-        return new PgDatabaseCheck(folder, single).failures();
+        return new PgDatabaseCheck(folder, single);
     }
 
     private List<String> arguments(List<String> settings) {

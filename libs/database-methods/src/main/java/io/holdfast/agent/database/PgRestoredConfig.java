@@ -1,5 +1,6 @@
 package io.holdfast.agent.database;
 
+import com.google.common.primitives.Longs;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.ExternalProgram;
@@ -16,10 +17,20 @@ final class PgRestoredConfig {
     private static final String ORIGINAL_CONFIG_FOLDER = "original-config";
 
     /** The port in the generated configuration of a copy in a new folder. Not the default, where clients expect the original server. */
-    static final String SPARE_PORT = "15432";
+    private static final String SPARE_PORT = "15432";
 
     /** The setting that names the restore. A later base backup reports it, which shows that the server has the restored data. */
     private static final String RESTORED_BY_SETTING = "holdfast.restored_by";
+
+    private static final String NO_SUBSCRIPTIONS = "max_logical_replication_workers = 0";
+
+    /** Where the restored server will run. */
+    enum Role {
+        /** In a new folder, perhaps beside the original. */
+        COPY,
+        /** In the original's place. */
+        SERVER
+    }
 
     private PgRestoredConfig() {}
 
@@ -37,14 +48,33 @@ final class PgRestoredConfig {
      * Writes the files durably, and then lets the server be started.
      *
      * @param requiredSettings the settings that the data needs
+     * @param hasSubscriptions whether a database of the folder has an enabled subscription
      * @return a suffix for the outcome message
      */
     static String write(
-            PgDataFolder folder, StoredDump base, String port, List<String> requiredSettings)
+            PgDataFolder folder,
+            StoredDump base,
+            Role role,
+            List<String> requiredSettings,
+            boolean hasSubscriptions)
             throws IOException {
+        String port = role == Role.COPY ? SPARE_PORT : folder.server().get("port").orElse("5432");
         String summary = addFiles(folder, base, port, requiredSettings);
+        List<String> overrides = new ArrayList<>();
+        if (role == Role.COPY) {
+            overrides.addAll(List.of("archive_mode = off", "synchronous_standby_names = ''"));
+            summary += ". Its postgresql.auto.conf turns archiving and synchronous standbys off";
+        }
+        if (hasSubscriptions) {
+            overrides.add(NO_SUBSCRIPTIONS);
+            folder.monitor()
+                    .warn(
+                            "This server has subscriptions, which '%s' in postgresql.auto.conf stops. They would skip the changes since the restored moment, and take later ones away from the original. Create them anew before you remove that line"
+                                    .formatted(NO_SUBSCRIPTIONS));
+        }
+        overrides.add(RESTORED_BY_SETTING + " = '" + base.job() + "'");
         folder.run("sync", folder.walFolder(), folder.path());
-        new PgStartGuard(folder).lift(RESTORED_BY_SETTING + " = '" + base.job() + "'");
+        new PgStartGuard(folder).lift(String.join("\n", overrides));
         folder.run("sync", folder.path());
         return summary;
     }
@@ -85,24 +115,69 @@ final class PgRestoredConfig {
                         .formatted(String.join(", ", names), aside);
     }
 
-    /** Warns if the restored configuration is invalid or points to another data folder. */
-    static void check(PgDataFolder folder, ExternalProgram postgres) throws IOException {
+    /**
+     * Raises the settings that are lower than the data needs, and warns of those that would keep the server from working.
+     *
+     * @param requiredSettings as {@code name=value}
+     * @return a suffix for the outcome message
+     */
+    static String check(
+            PgDataFolder folder, ExternalProgram postgres, List<String> requiredSettings)
+            throws IOException {
         try {
-            String used =
-                    postgres.and("-D", folder.path().toString(), "-C", "data_directory")
-                            .runForText(folder.monitor(), "");
+            String used = setting(folder, postgres, "data_directory");
             if (!Path.of(used).normalize().equals(folder.path().normalize())) {
                 folder.monitor()
                         .warn(
                                 "The restored postgresql.conf sets data_directory = '%s', so it would start the server of that folder. Remove the setting, or move the copy there"
                                         .formatted(used));
+                return "";
             }
+            String standbys = setting(folder, postgres, "synchronous_standby_names");
+            if (!standbys.isEmpty()) {
+                folder.monitor()
+                        .warn(
+                                "The restored configuration sets synchronous_standby_names = '%s', so every write waits until that standby is connected. Make the standby anew, or clear the setting"
+                                        .formatted(standbys));
+            }
+            return raiseSettings(folder, postgres, requiredSettings);
         } catch (JobFailed e) {
             folder.monitor()
                     .warn(
                             "The restored configuration does not work here. Correct it before you start the server. "
                                     + e.getMessage());
+            return "";
         }
+    }
+
+    /** The configuration is that of the base backup, and the replayed WAL may be of a server that was started with more. */
+    private static String raiseSettings(
+            PgDataFolder folder, ExternalProgram postgres, List<String> requiredSettings)
+            throws IOException {
+        List<String> raised = new ArrayList<>();
+        for (String required : requiredSettings) {
+            String[] pair = required.split("=", 2);
+            String present = setting(folder, postgres, pair[0]);
+            Long number = Longs.tryParse(pair[1]);
+            if (number == null ? present.equals("off") : Long.parseLong(present) < number) {
+                raised.add(pair[0] + " = " + pair[1]);
+            }
+        }
+        if (raised.isEmpty()) {
+            return "";
+        }
+        folder.writer(folder.path().resolve(PgStartGuard.FILE))
+                .and("oflag=append", "conv=notrunc,fsync")
+                .runForText(folder.monitor(), String.join("\n", raised) + "\n");
+        return ". Its data needs "
+                + String.join(", ", raised)
+                + ", which postgresql.auto.conf now says";
+    }
+
+    private static String setting(PgDataFolder folder, ExternalProgram postgres, String name)
+            throws IOException {
+        return postgres.and("-D", folder.path().toString(), "-C", name)
+                .runForText(folder.monitor(), "");
     }
 
     /** Returns whether the file was written. */

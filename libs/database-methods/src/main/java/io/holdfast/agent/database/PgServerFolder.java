@@ -91,6 +91,21 @@ record PgServerFolder(PgDataFolder data) {
                 new PgDataFolder(data.server(), Path.of(path() + suffix), data.monitor()));
     }
 
+    /** The server's user can neither read nor remove {@code lost+found}, so the next base backup would fail. */
+    static void refuseNewFileSystem(Path folder) throws IOException {
+        Path found = folder.resolve("lost+found");
+        if (!Files.isDirectory(found)) {
+            return;
+        }
+        try (Stream<Path> entries = Files.list(folder)) {
+            if (entries.allMatch(found::equals)) {
+                throw JobFailed.refusal(
+                        "%s is a new file system, whose lost+found must not be in a data folder; nothing was restored. Use a folder below it, or run: rmdir %s"
+                                .formatted(folder, found));
+            }
+        }
+    }
+
     boolean hasData() throws IOException {
         if (!Files.isDirectory(path())) {
             return false;

@@ -36,14 +36,14 @@ record PgStartGuard(PgDataFolder folder) {
                         .equals(List.of("# " + token, SETTING));
     }
 
-    /** Puts the original back, with one more line. */
-    void lift(String line) throws IOException {
+    /** Puts the original back, with more lines. */
+    void lift(String lines) throws IOException {
         folder.run(
                 "sh",
                 "-ec",
                 "umask 077; printf '\\n%s\\n' \"$1\" >>\"$2\"; sync \"$2\"; mv \"$2\" \"$3\"",
                 "sh",
-                line,
+                lines,
                 file() + ASIDE_SUFFIX,
                 file());
     }
