@@ -66,6 +66,33 @@ class MariaDbIT extends DatabaseServers {
     }
 
     @Test
+    void aCopyBesideItsOriginalCannotChangeIt() throws Exception {
+        maria(
+                "",
+                """
+                CREATE DATABASE till; USE till; CREATE TABLE t (n INT); CREATE TABLE log (n INT);
+                CREATE TRIGGER far AFTER INSERT ON t FOR EACH ROW INSERT INTO till.log VALUES (1);
+                CREATE TRIGGER near BEFORE INSERT ON t FOR EACH ROW INSERT INTO log VALUES (2);
+                CREATE PROCEDURE wipe() DELETE FROM till.t\
+                """);
+
+        assertThat(
+                        client.restore(
+                                        client.backup("mariadb://till").complete(),
+                                        "mariadb://till2")
+                                .outcome
+                                .getMessage())
+                .contains("are left out", "procedure wipe, trigger far");
+
+        assertThat(
+                        maria(
+                                "till2",
+                                "INSERT INTO t VALUES (0); SELECT * FROM log; SELECT count(*) FROM till.log"))
+                .isEqualTo("2\n0");
+        maria("", "DROP DATABASE till; DROP DATABASE till2");
+    }
+
+    @Test
     void mariaDbIsReplacedOnlyOnRequestAndOnlyByWhatIsWhole() throws Exception {
         maria("", SHOP.replace("$DB", "live"));
         String was = whole("live");

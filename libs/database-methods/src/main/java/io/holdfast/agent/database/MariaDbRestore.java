@@ -95,7 +95,7 @@ final class MariaDbRestore {
         List<MariaDbCodeDefinition> code =
                 codeForTarget(views, renamed ? Change.DISABLE : Change.WAKE);
         String more =
-                (renamed ? caveats.disabledEvents() + caveats.warnOfReferencesTo(original) : "")
+                (renamed ? caveats.disabledEvents() + caveats.omitReferencesTo(original, code) : "")
                         + caveats.warnOfMissingDefiners();
         if (!exists) {
             createDatabase(target, collation);

@@ -3,6 +3,7 @@ package io.holdfast.agent.database;
 import static io.holdfast.agent.database.MariaDbClientRunner.quoteIdentifier;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.holdfast.agent.database.MariaDbObject.Kind;
 import io.holdfast.agent.piece.JobMonitor;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -17,11 +18,11 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
 
     private static final String MATCHING_CODE_QUERY =
             """
-            SELECT HEX(CONCAT(kind, ' ', name)) FROM (
-              SELECT 'trigger' AS kind, trigger_name AS name, action_statement AS body FROM information_schema.triggers WHERE trigger_schema = DATABASE()
-              UNION ALL SELECT 'view', table_name, view_definition FROM information_schema.views WHERE table_schema = DATABASE()
-              UNION ALL SELECT 'event', event_name, event_definition FROM information_schema.events WHERE event_schema = DATABASE()
-              UNION ALL SELECT 'routine', routine_name, routine_definition FROM information_schema.routines WHERE routine_schema = DATABASE()
+            SELECT HEX(kind), HEX(name) FROM (
+              SELECT 'TRIGGER' AS kind, trigger_name AS name, action_statement AS body FROM information_schema.triggers WHERE trigger_schema = DATABASE()
+              UNION ALL SELECT 'VIEW', table_name, view_definition FROM information_schema.views WHERE table_schema = DATABASE()
+              UNION ALL SELECT 'EVENT', event_name, event_definition FROM information_schema.events WHERE event_schema = DATABASE()
+              UNION ALL SELECT CONCAT(routine_type), routine_name, routine_definition FROM information_schema.routines WHERE routine_schema = DATABASE()
             ) AS bodies WHERE CONVERT(body USING utf8mb4) REGEXP CONVERT(x'<hex>' USING utf8mb4) ORDER BY kind, name\
             """;
 
@@ -104,20 +105,44 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
     }
 
     /**
-     * Warns about stored code that still refers to the original database.
+     * Warns about stored code that still refers to the original database. If that is on this server, removes the triggers and
+     * routines among it from {@code code}, since using the copy would run them.
      *
      * @return a suffix for the outcome message, or ""
      */
-    String warnOfReferencesTo(String original) throws IOException {
+    String omitReferencesTo(String original, List<MariaDbCodeDefinition> code) throws IOException {
         String qualifier =
                 "(^|[^\\w$.`\"])[`\"]?"
                         + Pattern.quote(original.replace("`", "``"))
                         + "[`\"]?\\s*\\.";
+        List<MariaDbObject> referring =
+                server
+                        .queryRows(
+                                monitor,
+                                database,
+                                MATCHING_CODE_QUERY.replace("<hex>", hex(qualifier)))
+                        .stream()
+                        .map(row -> new MariaDbObject(Kind.of(row.getFirst()), row.getLast()))
+                        .toList();
+        boolean isBeside = !referring.isEmpty() && server.userDatabases(monitor).contains(original);
+        List<MariaDbObject> omitted =
+                referring.stream()
+                        .filter(one ->
+                                isBeside && (one.kind() == Kind.TRIGGER || one.kind().isRoutine()))
+                        .toList();
+        code.removeIf(one -> omitted.contains(one.object()));
+        String name = original.replace("%", "%%");
         return warn(
-                "These seem to name the original database %s, and would read or change it: %%s. Correct them before you use the copy"
-                        .formatted(original.replace("%", "%%")),
-                server.queryNames(
-                        monitor, database, MATCHING_CODE_QUERY.replace("<hex>", hex(qualifier))));
+                        "These seem to name the original database %s, and are left out so that the copy cannot change it: %%s. Create them in the copy if you need them"
+                                .formatted(name),
+                        omitted.stream().map(MariaDbObject::toString).toList())
+                + warn(
+                        "These seem to name the original database %s, and would read or change it: %%s. Correct them before you use the copy"
+                                .formatted(name),
+                        referring.stream()
+                                .filter(one -> !omitted.contains(one))
+                                .map(MariaDbObject::toString)
+                                .toList());
     }
 
     /** {@code ALTER EVENT} makes its user the definer, and the decoded log does not say who that was. */
