@@ -20,8 +20,8 @@ import java.util.stream.Stream;
  * Several values in one cell have {@code ;} or a line break between them. Pure.
  */
 public final class ClientCsvFile {
-    /** Enough for about 100,000 clients. */
-    public static final int MAX_CHARS = 16 << 20;
+    /** Each separator and line break makes a string, and these must fit into the command's heap. */
+    private static final int MAX_CELLS = 1_000_000;
 
     private static final String NAME_COLUMN = "name";
     private static final List<Character> SEPARATORS = List.of(',', ';', '\t', '|');
@@ -41,11 +41,15 @@ public final class ClientCsvFile {
      */
     public static List<ResourceYamlFile.Entry> parse(
             String file, String text, Consumer<String> warnings) throws ConfigException {
-        if (text.length() > MAX_CHARS) {
-            throw new ConfigException(
-                    file + " has more than " + (MAX_CHARS >> 20) + " MiB; split it");
+        if (text.lines().count() + text.chars().filter(c -> SEPARATORS.contains((char) c)).count()
+                > MAX_CELLS) {
+            throw new ConfigException(file + " has more than " + MAX_CELLS + " cells; split it");
         }
         List<Row> rows = readRows(file, text.lines().toList(), warnings);
+        if (rows.size() - 1 > ResourceYamlFile.MAX_ENTRIES) {
+            throw new ConfigException(
+                    file + " has more than " + ResourceYamlFile.MAX_ENTRIES + " clients; split it");
+        }
         Row header = rows.getFirst();
         Map<String, Integer> columns = columnIndexes(file, header, warnings);
         List<ResourceYamlFile.Entry> entries = new ArrayList<>();

@@ -50,7 +50,9 @@ public record ResourceYamlFile(List<Entry> entries) {
     /** Top-level keys with this prefix hold anchors, as in a Compose file. */
     static final String IGNORED_PREFIX = "x-";
 
-    private static final int MAX_CHARS = 64 << 20;
+    /** The most resources of a file, which the command holds several times over while it plans. */
+    static final int MAX_ENTRIES = 50_000;
+
     private static final int MAX_LINE_CHARS = 16 << 10;
     private static final int MAX_COMMENT_CHARS = 2000;
     private static final Pattern JOINED_PATHS_PATTERN = Pattern.compile("[ ,;]/");
@@ -86,8 +88,18 @@ public record ResourceYamlFile(List<Entry> entries) {
      * @throws ConfigException with every problem that it has, each with its line
      */
     public static ResourceYamlFile parse(String name, String text) throws ConfigException {
-        if (text.length() > MAX_CHARS || text.lines().anyMatch(l -> l.length() > MAX_LINE_CHARS)) {
-            throw new ConfigException(name, 1, "is larger than 64 MiB, or has a line of 16 KiB");
+        List<String> lines = text.lines().limit(YamlSection.MAX_VALUES + 1).toList();
+        if (lines.size() > YamlSection.MAX_VALUES) {
+            throw new ConfigException(
+                    name,
+                    lines.size(),
+                    "the file has more than " + YamlSection.MAX_VALUES + " lines; split it");
+        }
+        for (int i = 0; i < lines.size(); i++) {
+            if (lines.get(i).length() > MAX_LINE_CHARS) {
+                throw new ConfigException(
+                        name, i + 1, "is longer than " + MAX_LINE_CHARS + " characters");
+            }
         }
         List<ConfigException.Problem> problems = new ArrayList<>();
         YamlSection top =
@@ -99,13 +111,18 @@ public record ResourceYamlFile(List<Entry> entries) {
                                         .map(EditableResourceType::section)
                                         .collect(Collectors.joining(", ")),
                         problems);
-        List<String> lines = text.lines().toList();
         List<Entry> entries = new ArrayList<>();
         for (EditableResourceType kind : EditableResourceType.values()) {
             if (!top.keys().contains(kind.section()) || skipIfEmpty(top, kind.section())) {
                 continue;
             }
             YamlSection section = top.section(kind.section(), false);
+            if (entries.size() + section.keys().size() > MAX_ENTRIES) {
+                throw new ConfigException(
+                        name,
+                        top.lineOf(kind.section()),
+                        "the file has more than " + MAX_ENTRIES + " resources; split it");
+            }
             for (String key : section.keys()) {
                 entries.add(
                         parseEntry(kind, section, key, commentAbove(lines, section.lineOf(key))));

@@ -93,4 +93,12 @@ class ClientCsvFileTest {
             }
         }
     }
+
+    @Test
+    void aFileThatWouldFillTheHeapIsRefused() {
+        assertThatThrownBy(() -> parse("h", "name\n" + "a,".repeat(1_000_000)))
+                .hasMessageContaining("1000000 cells; split it");
+        assertThatThrownBy(() -> parse("h", "name\n" + "a\n".repeat(50_001)))
+                .hasMessageContaining("50000 clients; split it");
+    }
 }

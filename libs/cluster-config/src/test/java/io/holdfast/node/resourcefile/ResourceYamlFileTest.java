@@ -383,4 +383,24 @@ class ResourceYamlFileTest {
         assertThatThrownBy(() -> ResourceYamlFile.parse("f", "groups:\n  a:\u00a0b\n  c: d\n"))
                 .hasMessageContaining("Line 2 has a no-break space");
     }
+
+    @Test
+    void aFileThatWouldFillTheHeapIsRefused() {
+        String clients =
+                IntStream.rangeClosed(0, 50_000)
+                        .mapToObj(n -> "  c" + n + ": {}\n")
+                        .collect(Collectors.joining());
+        Map.of(
+                        "#\n".repeat(500_001),
+                        "500000 lines; split it",
+                        "x-a:\n" + ("- [" + "a,".repeat(1000) + "]\n").repeat(500),
+                        "500000 keys and values; split it",
+                        "clients:\n" + clients,
+                        "50000 resources; split it",
+                        "\nx-a: " + "a".repeat(20_000),
+                        "f:2: is longer than 16384 characters")
+                .forEach((text, refusal) ->
+                        assertThatThrownBy(() -> ResourceYamlFile.parse("f", text))
+                                .hasMessageContaining(refusal));
+    }
 }

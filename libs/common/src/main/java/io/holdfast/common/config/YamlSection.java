@@ -23,6 +23,7 @@ import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.events.Event;
+import org.yaml.snakeyaml.events.NodeEvent;
 import org.yaml.snakeyaml.events.ScalarEvent;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
@@ -36,6 +37,9 @@ import org.yaml.snakeyaml.nodes.Tag;
  * finds all problems.
  */
 public final class YamlSection {
+    /** The most keys, values or lines of a file. Each takes some hundred bytes of the command's heap. */
+    public static final int MAX_VALUES = 500_000;
+
     private static final int WRAP_COLUMN = 80;
 
     /** Enough for several in each entry of a large fleet. An alias shares its node, and copies nothing. */
@@ -130,10 +134,8 @@ public final class YamlSection {
         options.setMaxAliasesForCollections(MAX_ALIASES);
         Node root;
         try {
+            checkEvents(file, new Yaml(options).parse(new StringReader(text)), problems);
             root = new Yaml(options).compose(new StringReader(text));
-            if (text.contains("!")) {
-                refuseTags(new Yaml(options).parse(new StringReader(text)), problems);
-            }
         } catch (MarkedYAMLException e) {
             int line = e.getProblemMark() == null ? 1 : e.getProblemMark().getLine() + 1;
             String hint = syntaxHint(String.valueOf(e.getMessage()), text);
@@ -168,9 +170,21 @@ public final class YamlSection {
                         .formatted(text.substring(0, space + 1).lines().count());
     }
 
-    /** YAML takes a leading {@code !} for a tag and drops it, which would turn an exclude pattern into its opposite. */
-    private static void refuseTags(Iterable<Event> events, List<ConfigException.Problem> problems) {
+    /**
+     * Refuses a document whose nodes would fill the heap, before they are made. Also refuses tags: YAML drops a leading
+     * {@code !}, which would turn an exclude pattern into its opposite.
+     */
+    private static void checkEvents(
+            String file, Iterable<Event> events, List<ConfigException.Problem> problems)
+            throws ConfigException {
+        int nodes = 0;
         for (Event event : events) {
+            if (event instanceof NodeEvent && ++nodes > MAX_VALUES) {
+                throw new ConfigException(
+                        file,
+                        event.getStartMark().getLine() + 1,
+                        "the file has more than " + MAX_VALUES + " keys and values; split it");
+            }
             if (event instanceof ScalarEvent scalar
                     && scalar.getTag() != null
                     && scalar.getTag().startsWith("!")) {
