@@ -20,8 +20,6 @@ import io.holdfast.chunk.bucket.ProxyEnvironment;
 import io.holdfast.chunk.bucket.TrustedAuthorities;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.InetSocketAddress;
-import java.net.ProxySelector;
 import java.net.URI;
 import java.net.http.HttpTimeoutException;
 import java.nio.channels.UnresolvedAddressException;
@@ -82,22 +80,8 @@ final class AzureConnection {
                                                         : "/")
                                         .toString())
                         .orElse("https://" + account + ".blob.core.windows.net");
-        java.net.http.HttpClient.Builder jdk =
-                java.net.http.HttpClient.newBuilder()
-                        .version(java.net.http.HttpClient.Version.HTTP_1_1);
+        java.net.http.HttpClient.Builder jdk = proxies.clientOf(URI.create(server));
         this.proxy = proxies.proxyFor(URI.create(server));
-        if (proxy.isPresent()) {
-            if (!proxy.get().user().isEmpty()) { // the JDK sends no password to open a tunnel
-                throw new IOException(
-                        "Azure cannot be reached through a proxy with a password. Let "
-                                + proxy.get()
-                                + " admit this machine without one, or add the server to NO_PROXY");
-            }
-            jdk.proxy(
-                    ProxySelector.of(
-                            InetSocketAddress.createUnresolved(
-                                    proxy.get().host(), proxy.get().port())));
-        }
         if (settings.authorities().isPresent()) {
             try {
                 SSLContext tls = SSLContext.getInstance("TLS");

@@ -4,14 +4,17 @@ import io.holdfast.standard.Letters;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.http.HttpClient;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Chooses the HTTP proxy for a bucket's server by {@code HTTPS_PROXY}, {@code HTTP_PROXY} and {@code NO_PROXY}. Pure. */
+/** Chooses the HTTP proxy for an outside server by {@code HTTPS_PROXY}, {@code HTTP_PROXY} and {@code NO_PROXY}. Pure. */
 public final class ProxyEnvironment {
     private final Map<String, String> variables;
 
@@ -46,6 +49,22 @@ public final class ProxyEnvironment {
                                 new IOException(
                                         "%s is not of the form http://[USER:PASSWORD@]HOST:PORT. Correct it, or add %s to NO_PROXY"
                                                 .formatted(name, server.getHost()))));
+    }
+
+    /** Starts a JDK client of one server. @throws IOException if its proxy needs a password: the JDK sends none to open a tunnel */
+    public HttpClient.Builder clientOf(URI server) throws IOException {
+        HttpClient.Builder client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
+        HttpProxy proxy = proxyFor(server).orElse(null);
+        if (proxy == null) {
+            return client;
+        }
+        if (!proxy.user().isEmpty()) {
+            throw new IOException(
+                    "%s cannot be reached through a proxy with a password. Let %s admit this machine without one, or add the server to NO_PROXY"
+                            .formatted(server.getHost(), proxy));
+        }
+        return client.proxy(
+                ProxySelector.of(InetSocketAddress.createUnresolved(proxy.host(), proxy.port())));
     }
 
     private static Optional<HttpProxy> parse(String url) {

@@ -1,6 +1,7 @@
 package io.holdfast.node.alerts;
 
 import io.holdfast.agent.stream.HookRunner;
+import io.holdfast.chunk.bucket.ProxyEnvironment;
 import io.holdfast.common.ErrorText;
 import io.holdfast.node.init.AlertSecretCipher;
 import io.holdfast.standard.AlertResource;
@@ -180,8 +181,8 @@ final class MultiChannelAlertTransport implements AlertTransport {
                                     .POST(HttpRequest.BodyPublishers.ofString(body.print()));
                     hook.authorization().ifPresent(value -> request.header("Authorization", value));
                     HttpClient client =
-                            HttpClient.newBuilder()
-                                    .version(HttpClient.Version.HTTP_1_1)
+                            new ProxyEnvironment(System.getenv())
+                                    .clientOf(hook.url())
                                     .sslContext(tls())
                                     .build();
                     try {

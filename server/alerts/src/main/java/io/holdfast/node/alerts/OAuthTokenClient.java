@@ -1,5 +1,6 @@
 package io.holdfast.node.alerts;
 
+import io.holdfast.chunk.bucket.ProxyEnvironment;
 import io.holdfast.standard.AlertResource.OAuth;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
@@ -39,8 +40,8 @@ final class OAuthTokenClient {
                         .POST(HttpRequest.BodyPublishers.ofString(form))
                         .build();
         HttpClient client =
-                HttpClient.newBuilder()
-                        .version(HttpClient.Version.HTTP_1_1)
+                new ProxyEnvironment(System.getenv())
+                        .clientOf(request.uri())
                         .sslContext(tls)
                         .build();
         try {
