@@ -35,6 +35,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Computes the impact of changes to the resource DB, by comparing the cluster state before and after. Pure. */
 final class ChangeImpactAnalyzer {
@@ -89,6 +90,36 @@ final class ChangeImpactAnalyzer {
                                 Moment.of(e.getValue().getMin()),
                                 Moment.of(e.getValue().getMax())))
                 .toList();
+    }
+
+    /**
+     * Returns the old policies' verdicts against which a change is measured. A shortened retention takes time also from a backup
+     * that would have expired within the forecast, so its client's verdicts are today's.
+     */
+    static List<RetentionView.Piece> baseline(
+            StateQueries before,
+            StateQueries after,
+            List<RetentionView.Piece> today,
+            List<RetentionView.Piece> later) {
+        Set<String> shortened =
+                before.clients().stream()
+                        .filter(was ->
+                                after.client(was.id())
+                                        .filter(now ->
+                                                isShorter(after.policy(now), before.policy(was)))
+                                        .isPresent())
+                        .map(StateQueries.Client::name)
+                        .collect(Collectors.toSet());
+        return Stream.concat(
+                        today.stream().filter(piece -> shortened.contains(piece.clientName())),
+                        later.stream().filter(piece -> !shortened.contains(piece.clientName())))
+                .toList();
+    }
+
+    private static boolean isShorter(PolicyResource next, PolicyResource old) {
+        return Stream.of(Site.LOCAL, Site.DR)
+                .anyMatch(
+                        site -> next.retentionAt(site).isSurelyShorterThan(old.retentionAt(site)));
     }
 
     private static Set<String> expiringSites(RetentionView.Piece piece) {

@@ -76,7 +76,7 @@ public record ResourceService(
             new DerivedValueCache.Key<>();
 
     /** The forecast of a retention change lists the backups that would expire within this period. */
-    private static final Duration FORECAST_HORIZON = Duration.ofDays(7);
+    private static final Duration FORECAST_HORIZON = Duration.ofDays(14);
 
     /** Returns the resources, sorted by type and name. */
     @Override
@@ -428,7 +428,11 @@ public record ResourceService(
                 tried.refused(),
                 hasRetentionChanged(before, after)
                         ? ChangeImpactAnalyzer.newlyExpiring(
-                                gc.retentionView(now, FORECAST_HORIZON).pieces(),
+                                ChangeImpactAnalyzer.baseline(
+                                        before,
+                                        after,
+                                        gc.retentionView(now, Duration.ZERO).pieces(),
+                                        gc.retentionView(now, FORECAST_HORIZON).pieces()),
                                 gc.retentionView(tried.state(), FORECAST_HORIZON).pieces())
                         : List.of(),
                 ChangeImpactAnalyzer.unscheduledClients(before, after),

@@ -158,6 +158,31 @@ class ChangeImpactAnalyzerTest {
         assertThat(ChangeImpactAnalyzer.newlyExpiring(after, after)).isEmpty();
     }
 
+    @Test
+    void aBackupThatWouldHaveExpiredSoonAnywayLosesTimeOnlyToAShorterRetention() {
+        String client = first(Resource.Type.CLIENT).name();
+        List<RetentionView.Piece> today = List.of(piece(new UUID(0, 1), client, 1, "KEEP", "KEEP"));
+        List<RetentionView.Piece> later =
+                List.of(piece(new UUID(0, 1), client, 1, "EXPIRE", "EXPIRE"));
+        Resource policy = first(Resource.Type.POLICY);
+        StateQueries before = StateQueries.of(now);
+
+        assertThat(
+                        ChangeImpactAnalyzer.baseline(
+                                before,
+                                StateQueries.of(after(put(policy, "retention", "P8D"))),
+                                today,
+                                later))
+                .isEqualTo(today);
+        assertThat(
+                        ChangeImpactAnalyzer.baseline(
+                                before,
+                                StateQueries.of(after(put(policy, "retention", "forever"))),
+                                today,
+                                later))
+                .isEqualTo(later);
+    }
+
     private static RetentionView.Piece piece(
             UUID id, String client, long micros, String local, String dr) {
         return new RetentionView.Piece(
