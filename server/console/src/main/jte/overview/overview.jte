@@ -25,13 +25,14 @@
 <div class="cols wide">
   <section class="block" id="needs" data-live aria-label="Needs attention">
     <header><h2>Needs attention</h2><a href="/alerts">${PageFormat.count(model.status().needs().size())} open</a></header>
-    @if(model.topProblems().isEmpty())<p class="soft">@template.kit.i("check") Nothing.</p>@endif
+    @if(model.topProblems().isEmpty() && model.notes().isEmpty())<p class="soft">@template.kit.i("check") Nothing.</p>@endif
     <ul class="steps asks">
       @for(var problem : model.topProblems())
         !{var need = problem.item();}
         <li><span class="${problem.critical() ? "bad" : "warn"}">@template.kit.i("warn")</span><div><a href="${need.page()}">${need.text()}.</a>@if(problem.similarCount() > 0) <a href="/alerts">And ${PageFormat.count(problem.similarCount())} more of this kind.</a>@endif</div><a class="btn" href="${need.page()}">${need.button()}</a></li>
       @endfor
     </ul>
+    @for(var note : model.notes())<p class="note">${note}.</p>@endfor
   </section>
   <section class="block" id="outcomes" data-live aria-label="Backups">
     <header><h2>Backups</h2></header>

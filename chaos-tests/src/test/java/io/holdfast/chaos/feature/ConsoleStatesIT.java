@@ -307,10 +307,11 @@ class ConsoleStatesIT extends ConsoleFixture {
         browser.open(PageLinks.clientPage(CLIENT));
         browser.await(browser.page.getByText("its next backup will fail"));
         browser.look("agent-silent-client");
+        enter(DR);
+        browser.await(browser.page.locator("#needs").getByText("its next backup will fail"));
     }
 
     private void takeOverByForce() throws InterruptedException {
-        enter(DR);
         browser.open("/takeover");
         browser.await("The local site answers");
         browser.look("force-answers");

@@ -181,6 +181,7 @@ final class ServiceWiring {
                         stateStore,
                         core.peerMonitor,
                         core.rpcClients,
+                        core.restClients,
                         jobs.protectionRecorder,
                         storage.shipping,
                         ackWaiter,

@@ -2,9 +2,11 @@ package io.holdfast.node.service.status;
 
 import io.holdfast.catalog.CatalogStatus;
 import io.holdfast.common.SecurityAlarmLog;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.Level;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.RpoAtRisk;
 import io.holdfast.node.api.SitesView;
@@ -55,6 +57,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +71,7 @@ public final class StatusService {
     private final RaftClusterStateStore stateStore;
     private final PeerMonitor peerMonitor;
     private final NodeRpcClients rpcClients;
+    private final Function<Endpoint, NodeApi> restClients;
     private final DrProtectionRecorder protectionRecorder;
     private final StoreReplicationService shipping;
     private final WriteAckWaiter ackWaiter;
@@ -85,6 +89,7 @@ public final class StatusService {
             RaftClusterStateStore stateStore,
             PeerMonitor peerMonitor,
             NodeRpcClients rpcClients,
+            Function<Endpoint, NodeApi> restClients,
             DrProtectionRecorder protectionRecorder,
             StoreReplicationService shipping,
             WriteAckWaiter ackWaiter,
@@ -99,6 +104,7 @@ public final class StatusService {
         this.stateStore = stateStore;
         this.peerMonitor = peerMonitor;
         this.rpcClients = rpcClients;
+        this.restClients = restClients;
         this.protectionRecorder = protectionRecorder;
         this.shipping = shipping;
         this.ackWaiter = ackWaiter;
@@ -135,8 +141,9 @@ public final class StatusService {
         Optional<NodeAddress> leader = leader(currentMbr);
         ReplicationStatus repl = state.replicationStatus();
         RpoAtRisk atRisk = controller.isServing() ? ackWaiter.atRiskAfterSettling() : null;
+        List<StatusView.Member> members = members(currentMbr, leader);
         return new StatusView(
-                healthCollector.needs(),
+                needs(leader, members),
                 currentMbr.cluster(),
                 currentMbr.name(),
                 currentMbr.profile(),
@@ -158,7 +165,7 @@ public final class StatusService {
                 rpoSeconds(state, unprotected),
                 stateStore.appliedIndex(),
                 stateStore.protectedIndex(),
-                members(currentMbr, leader),
+                members,
                 stores.join(),
                 catalogs.join(),
                 clients(queries, active),
@@ -175,6 +182,26 @@ public final class StatusService {
                 shipping.linkView(active, peerMonitor).orElse(null),
                 controller.isServing() ? WaitReason.count(waitReasons.get()) : null,
                 WarmCopies.views(queries, Micros.now(clock)));
+    }
+
+    /** Some problems, such as a silent agent, are known to the leader alone. */
+    private List<StatusView.Need> needs(
+            Optional<NodeAddress> leader, List<StatusView.Member> members) {
+        List<StatusView.Need> own = healthCollector.needs();
+        boolean canAsk =
+                members.stream()
+                        .anyMatch(m ->
+                                m.leader()
+                                        && !m.node().equals(nodeId)
+                                        && m.role().equals(SiteRole.ACTIVE.name()));
+        return leader.filter(_ -> canAsk)
+                .map(node ->
+                        LeaderNeeds.addTo(
+                                own,
+                                node.id(),
+                                executor.submit(
+                                        () -> restClients.apply(node.rest()).status().needs())))
+                .orElse(own);
     }
 
     private static StatusView.Alarm alarm(SecurityAlarmLog.Alarm alarm) {

@@ -84,6 +84,11 @@ public record ActionItem(String text, String button, String page) {
             case "clock", "console", "flood", "unreachable", "no-answer", "site-leaves" ->
                     new ActionItem(text, "See the nodes", "/cluster");
             case "certificate" -> new ActionItem(text, "See the certificates", "/keys");
+            case "plan-stopped", "plan-test" ->
+                    new ActionItem(
+                            text,
+                            "See the run",
+                            "/plans/runs/" + PageLinks.urlEncode(lastWord(need.next())));
             case "approval" ->
                     new ActionItem(
                             text,

@@ -37,6 +37,14 @@ class ActionItemTest {
     }
 
     @Test
+    void aStoppedRunLeadsToItsPage() {
+        Need stopped =
+                new Need("plan-stopped", "plan shop", "It has stopped", "holdfast plan runs " + ID);
+
+        assertThat(ActionItem.of(stopped).page()).isEqualTo("/plans/runs/" + ID);
+    }
+
+    @Test
     void aFailedBackupLeadsToItsJobAndKeepsItsAgentsWords() {
         assertThat(
                         ActionItem.of(

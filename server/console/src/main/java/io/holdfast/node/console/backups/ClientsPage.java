@@ -154,6 +154,8 @@ public record ClientsPage(
         }
         return client.critical() && !client.retired()
                 ? "no address at DR"
-                : client.atBoth() || client.points() > 0 ? "can be restored" : "unknown";
+                : client.newest() != null
+                        ? client.atBoth() || client.points() > 0 ? "can be restored" : "unknown"
+                        : client.points() > 0 ? "no good backup" : "unknown";
     }
 }

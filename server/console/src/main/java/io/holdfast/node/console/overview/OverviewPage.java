@@ -108,8 +108,13 @@ public record OverviewPage(
 
     public String subtitle() {
         if (status.mode().equals("DR") && isReachable("dr")) {
-            return "%sBacked up here: %s. Suspended: %s."
+            return "%s%sBacked up here: %s. Suspended: %s."
                     .formatted(
+                            status.needs().stream()
+                                    .filter(need -> need.kind().equals("plan-stopped"))
+                                    .findFirst()
+                                    .map(need -> "The run of " + need.subject() + " has stopped. ")
+                                    .orElse(""),
                             isReachable("local") ? "Local answers. " : "",
                             PageFormat.count(countClientsInState("ACTIVE"), "client"),
                             PageFormat.count(countClientsInState("SUSPENDED")));
@@ -124,9 +129,20 @@ public record OverviewPage(
         if (never > 0) {
             return Counts.of(never, "client has", "clients have") + " no backup to restore from.";
         }
-        return isSingleSite()
-                ? "Add a DR site so that backups survive the loss of this one."
-                : "Nothing needs attention.";
+        if (isSingleSite()) {
+            return "Add a DR site so that backups survive the loss of this one.";
+        }
+        if (!isReachable(status.activeSite())) {
+            return "This node cannot know what needs attention.";
+        }
+        return notes().isEmpty() ? "Nothing needs attention." : notes().getFirst() + ".";
+    }
+
+    /** Returns the notes of the status. A user with a scope gets only one, about that scope. */
+    public List<String> notes() {
+        return canViewAll
+                ? status.notes().stream().map(ActionItem::toPageText).toList()
+                : List.of();
     }
 
     /** Returns the key figures below the title, at most four. */

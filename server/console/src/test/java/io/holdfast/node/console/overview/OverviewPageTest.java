@@ -45,10 +45,50 @@ class OverviewPageTest {
             String clients,
             int needs,
             String title) {
-        StatusView status =
-                new StatusView(
+        OverviewPage page =
+                page(
+                        active,
+                        replication,
+                        answering,
+                        clients,
                         Collections.nCopies(
                                 needs, new StatusView.Need("disk", "node l1", "It fills", "")),
+                        List.of());
+
+        assertThat(page.title()).isEqualTo(title);
+        assertThat(page.subtitle().equals("1 client has no backup to restore from."))
+                .isEqualTo(clients != null && clients.contains("n"));
+        assertThat(page.figures().getFirst().tone())
+                .isEqualTo(answering.startsWith("local dr") ? "good" : "warn");
+        assertThat(page.figures().stream().anyMatch(figure -> figure.value().equals("Not shown")))
+                .as("that rehearsals are kept from this person, where there could be any")
+                .isEqualTo(active.equals("local") && !replication.equals("NONE"));
+    }
+
+    @Test
+    void theTopLinesNeverPassOverWhatStatusSays() {
+        String all = "local dr store";
+        assertThat(
+                        page("local", "SYNC", all, "b", List.of(), List.of("db1 may be outdated"))
+                                .subtitle())
+                .isEqualTo("db1 may be outdated.");
+        assertThat(page("local", "SYNC", "dr store", "b", List.of(), List.of()).subtitle())
+                .contains("cannot know");
+        var stopped = new StatusView.Need("plan-stopped", "plan shop", "", "");
+        assertThat(page("dr", "ASYNC", "dr store", "b", List.of(stopped), List.of()).subtitle())
+                .startsWith("The run of plan shop has stopped.");
+    }
+
+    private static OverviewPage page(
+            String active,
+            String replication,
+            String answering,
+            String clients,
+            List<StatusView.Need> needs,
+            List<String> notes) {
+        StatusView status =
+                new StatusView(
+                        needs,
                         FakeNodeApi.CLUSTER,
                         "acme",
                         "p2-small",
@@ -102,36 +142,24 @@ class OverviewPageTest {
                         0,
                         null,
                         null,
-                        List.of(),
+                        notes,
                         List.of(),
                         null,
                         null,
                         null);
-        OverviewPage page =
-                new OverviewPage(
-                        status,
-                        Optional.ofNullable(clients)
-                                .map(all ->
-                                        new HistoryView(
-                                                null,
-                                                all.chars()
-                                                        .mapToObj(OverviewPageTest::client)
-                                                        .toList(),
-                                                List.of())),
-                        List.of(),
-                        List.of(),
-                        Optional.empty(),
-                        false,
-                        List.of());
-
-        assertThat(page.title()).isEqualTo(title);
-        assertThat(page.subtitle().equals("1 client has no backup to restore from."))
-                .isEqualTo(clients != null && clients.contains("n"));
-        assertThat(page.figures().getFirst().tone())
-                .isEqualTo(answering.startsWith("local dr") ? "good" : "warn");
-        assertThat(page.figures().stream().anyMatch(figure -> figure.value().equals("Not shown")))
-                .as("that rehearsals are kept from this person, where there could be any")
-                .isEqualTo(active.equals("local") && !replication.equals("NONE"));
+        return new OverviewPage(
+                status,
+                Optional.ofNullable(clients)
+                        .map(all ->
+                                new HistoryView(
+                                        null,
+                                        all.chars().mapToObj(OverviewPageTest::client).toList(),
+                                        List.of())),
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                !notes.isEmpty(),
+                List.of());
     }
 
     private static HistoryView.Client client(int is) {
