@@ -20,6 +20,7 @@ import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.SiteAckProgress;
 import io.holdfast.node.stores.CatalogReplicator;
+import io.holdfast.replication.raft.CommandRefusedException;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftHostEventListener;
 import io.holdfast.replication.raft.SubmitException;
@@ -350,7 +351,8 @@ public final class LeaderBackgroundTasks
                         mbr.get(),
                         initialResources,
                         Micros.now(clock));
-            } catch (SubmitException e) {
+            } catch (SubmitException | CommandRefusedException e) {
+                // The seed of an earlier term may have replaced this one, or completed.
                 LOG.info("Still writing the initial state: {}", e.getMessage());
                 Thread.sleep(FAST_INTERVAL);
             }

@@ -538,7 +538,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     /** Atomically seeds a new cluster's first state with the output of {@code init}. */
     public void seedInitialState(
             UUID lineage, Epoch epoch, Mbr initialMbr, List<Resource> resources, long nowMicros)
-            throws IOException {
+            throws IOException, CommandRefusedException {
         StateCommand.EpochChange first = StateCommand.EpochChange.first(epoch, lineage, "init");
         List<StateCommand> commands = new ArrayList<>();
         commands.add(first);
@@ -558,13 +558,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
             }
             state = applied.state();
         }
-        try {
-            raft.seed(lineage, SeedSnapshot.of(state, first));
-        } catch (CommandRefusedException e) {
-            if (!isSeeded(raft, lineage, epoch)) {
-                throw new IOException("The first lineage refused its state: " + e.getMessage(), e);
-            }
-        }
+        raft.seed(lineage, SeedSnapshot.of(state, first));
     }
 
     // Reconciliation
