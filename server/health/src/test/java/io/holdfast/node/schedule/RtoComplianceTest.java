@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 class RtoComplianceTest {
     private final TestCluster cluster =
             TestCluster.create().set(new UUID(0x70, 1), Map.of("rto", "1h"));
-    private final JobRecord backup = backUp(Uuid7.of(1, 2, 3));
+    private JobRecord backup = backUp(Uuid7.of(1, 2, 3));
 
     private JobRecord backUp(UUID id) {
         StateQueries lookup = cluster.lookup();
@@ -46,12 +46,17 @@ class RtoComplianceTest {
     }
 
     private void restore(UUID onto, int number, Duration takes, long files, long bytes) {
+        restore(onto, RestoreSpec.to("/restore"), number, takes, files, bytes);
+    }
+
+    private void restore(
+            UUID onto, RestoreSpec spec, int number, Duration takes, long files, long bytes) {
         StateQueries lookup = cluster.lookup();
         Job job =
                 JobPlanner.restore(
                         backup.row().orElseThrow(),
                         lookup.client(onto).orElseThrow(),
-                        RestoreSpec.to("/restore").withOverwrite(Overwrite.ALWAYS),
+                        spec.withOverwrite(Overwrite.ALWAYS),
                         TestCluster.jobId(number));
         JobRecord open = cluster.open(job, "restore", onto, "");
         cluster.pass(takes);
@@ -117,6 +122,26 @@ class RtoComplianceTest {
         assertThat(takes())
                 .as("small files")
                 .isCloseTo(Duration.ofMinutes(70), Duration.ofSeconds(10));
+    }
+
+    @Test
+    void aDumpAndTheFilesBesideItAreMeasuredApart() {
+        cluster.set(TestCluster.CRIT, Map.of("sourcePath", "/data\nmariadb://crm"));
+        StateQueries lookup = cluster.lookup();
+        UUID id = Uuid7.of(2, 3, 4);
+        Job job = JobPlanner.backup(lookup, lookup.client("crit"), id, JobPlanner.pieceIdFor(id));
+        backup =
+                cluster.complete(
+                        cluster.open(job, "backup", TestCluster.CRIT, "full"),
+                        500,
+                        Map.of("sourceFiles", "499\n800"));
+
+        RestoreSpec dump = RestoreSpec.to("mariadb://crm").withPaths("mariadb:/crm", List.of());
+        restore(TestCluster.CRIT, dump, 2, Duration.ofMinutes(10), 1, 800);
+        assertThat(time().measured()).as("no restore of files yet").isEmpty();
+
+        restore(3, Duration.ofMinutes(2), 500, 200);
+        assertThat(takes()).isCloseTo(Duration.ofMinutes(12), Duration.ofSeconds(5));
     }
 
     @Test

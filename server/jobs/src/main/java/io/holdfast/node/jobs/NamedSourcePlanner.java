@@ -10,6 +10,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Job;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
@@ -35,6 +36,21 @@ public final class NamedSourcePlanner {
             Pattern.compile("/dev/(?!shm\\b).+|/.*\\.(?i:img|raw|qcow2?|iso|vmdk|vdi|vhdx?)");
 
     private NamedSourcePlanner() {}
+
+    /** Returns the bytes of a backup that are dumps and images. A rescue image counts with the files, as it is restored with them. */
+    public static long dumpBytes(JobRecord backup) {
+        return MissingSourceDetector.sources(backup).stream()
+                .filter(source ->
+                        Source.isNamed(source) && !source.equals(ClientResource.RESCUE_SOURCE))
+                .mapToLong(source -> MissingSourceDetector.fileCount(backup, source).orElse(0L))
+                .sum();
+    }
+
+    /** Whether a restore loads a dump or an image, and writes no tree of files. */
+    public static boolean loadsDump(Job restore) {
+        Identifier output = restore.pairs().getFirst().output();
+        return !RestoreSpec.of(restore).writesFiles() && !JobPlanner.isSystemRestore(output);
+    }
 
     /**
      * Returns the paths that a restore writes, relative to the piece's root. An in-place restore omits dumps, which have no
