@@ -93,6 +93,7 @@ class UndoIT {
 
         assertThat(cluster.says(0, "backups", "--client", "crit")).isEqualTo(backups);
         assertThat(cluster.says(0, "backups")).contains("undo copy");
+        assertThat(cluster.says(0, "retention", "show", "--pieces")).containsOnlyOnce("P7D");
         assertThat(cluster.says(0, "undo")).contains(idIn(report), www);
         cluster.says(0, "restore", "crit:" + www, "--target", cluster.folder + "/default");
         assertThat(cluster.folder.resolve("default/page")).hasContent("1");
