@@ -1,8 +1,12 @@
 package io.holdfast.node.service.status;
 
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.NeedSeverity;
+import io.holdfast.node.api.StatusView.Member;
 import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.standard.Release;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -16,7 +20,20 @@ final class LeaderNeeds {
     /** The leader's status itself waits for silent nodes and stores. */
     private static final long TIMEOUT_SECONDS = 8;
 
+    /** An earlier leader refuses a node's question, and raises an alarm. */
+    private static final Release ADMITS_NODES = new Release(0, 5, 0);
+
     private LeaderNeeds() {}
+
+    /** Whether a node is the active site's leader, and will answer. */
+    static boolean canBeAsked(Member node) {
+        return node.leader()
+                && node.role().equals(SiteRole.ACTIVE.name())
+                && Optional.ofNullable(node.version())
+                        .flatMap(Release::parse)
+                        .filter(runs -> runs.compareTo(ADMITS_NODES) >= 0)
+                        .isPresent();
+    }
 
     /** Returns both lists as one, worst first. Without the leader's answer, an entry says that the list is incomplete. */
     static List<Need> addTo(List<Need> own, String leader, Future<List<Need>> answer) {

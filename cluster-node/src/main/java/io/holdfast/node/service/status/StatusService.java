@@ -2,7 +2,7 @@ package io.holdfast.node.service.status;
 
 import io.holdfast.catalog.CatalogStatus;
 import io.holdfast.common.SecurityAlarmLog;
-import io.holdfast.modeswitch.SiteRole;
+import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.Level;
 import io.holdfast.node.api.Moment;
@@ -184,16 +184,15 @@ public final class StatusService {
                 WarmCopies.views(queries, Micros.now(clock)));
     }
 
-    /** Some problems, such as a silent agent, are known to the leader alone. */
+    /** Some problems, such as a silent agent, are known to the leader alone. A node's question is not passed on. */
     private List<StatusView.Need> needs(
             Optional<NodeAddress> leader, List<StatusView.Member> members) {
         List<StatusView.Need> own = healthCollector.needs();
         boolean canAsk =
-                members.stream()
-                        .anyMatch(m ->
-                                m.leader()
-                                        && !m.node().equals(nodeId)
-                                        && m.role().equals(SiteRole.ACTIVE.name()));
+                Caller.current().filter(Caller::isNode).isEmpty()
+                        && members.stream()
+                                .anyMatch(
+                                        m -> !m.node().equals(nodeId) && LeaderNeeds.canBeAsked(m));
         return leader.filter(_ -> canAsk)
                 .map(node ->
                         LeaderNeeds.addTo(

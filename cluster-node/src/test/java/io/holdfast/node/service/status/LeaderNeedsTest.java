@@ -2,6 +2,7 @@ package io.holdfast.node.service.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.node.api.StatusView.Member;
 import io.holdfast.node.api.StatusView.Need;
 import java.io.IOException;
 import java.util.List;
@@ -34,5 +35,16 @@ class LeaderNeedsTest {
                                 CompletableFuture.failedFuture(new IOException("reset"))))
                 .singleElement()
                 .satisfies(need -> assertThat(need.what()).contains("l1", "cannot know"));
+    }
+
+    @Test
+    void onlyAnActiveLeaderThatAdmitsNodesIsAsked() {
+        assertThat(LeaderNeeds.canBeAsked(leader("ACTIVE", "0.5"))).isTrue();
+        assertThat(LeaderNeeds.canBeAsked(leader("ACTIVE", "0.4"))).isFalse();
+        assertThat(LeaderNeeds.canBeAsked(leader("UNKNOWN", "0.5"))).isFalse();
+    }
+
+    private static Member leader(String role, String version) {
+        return new Member("l1", "local", "", true, role, true, null, 1, null, version);
     }
 }

@@ -30,6 +30,7 @@ class StatusController {
     }
 
     /** Returns the cluster's status as this node sees it. */
+    @AllowNodes("asks the leader what needs attention")
     @Get("/api/v1/status")
     StatusView status(HttpRequest<?> request) {
         return ControllerSupport.asCaller(request, api::status);
