@@ -89,6 +89,16 @@ class MariaDbIT extends DatabaseServers {
                                 "till2",
                                 "INSERT INTO t VALUES (0); SELECT * FROM log; SELECT count(*) FROM till.log"))
                 .isEqualTo("2\n0");
+
+        maria(
+                "till",
+                "CREATE FUNCTION f() RETURNS INT RETURN (SELECT count(*) FROM till.t); CREATE VIEW v AS SELECT f()");
+        assertThat(
+                        failed(
+                                client.restore(
+                                        client.backup("mariadb://till").complete(),
+                                        "mariadb://till3")))
+                .contains("view v", "skip-failed");
         maria("", "DROP DATABASE till; DROP DATABASE till2");
     }
 
@@ -332,7 +342,8 @@ class MariaDbIT extends DatabaseServers {
             assertThat(copy.getMessage())
                     .contains(
                             "events are disabled: a DO, c, comment, off.",
-                            "it: event a DO, event c, event comment, routine p, trigger tr.");
+                            "cannot change it: procedure p, trigger tr.",
+                            "read or change it: event a DO, event c, event comment.");
             assertThat(maria("ev_test", "SHOW CREATE VIEW v"))
                     .contains("`ev_test`.`n`")
                     .doesNotContain("`ev`");
