@@ -298,7 +298,7 @@ class PgWarmCopyIT extends WalServers {
                                             standIn.target(",warm"),
                                             ClientMachine::overwrite))
                             .getMessage()
-                            .replaceAll(".* is kept in (\\S+);.*", "$1");
+                            .replaceAll(".* is kept for a week in (\\S+)", "$1");
             assertThat(client.sh("cat " + aside + "/base/1/note")).isEqualTo("note");
 
             client.sh("cd %s; rm recovery.signal postgresql.auto.conf".formatted(standIn.folder()));
