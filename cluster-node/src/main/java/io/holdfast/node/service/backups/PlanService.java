@@ -1,5 +1,7 @@
 package io.holdfast.node.service.backups;
 
+import com.google.common.base.Stopwatch;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Moment;
@@ -13,6 +15,7 @@ import io.holdfast.node.plans.RunStore;
 import io.holdfast.node.plans.WarmFollower;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.standard.Micros;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -24,13 +27,30 @@ public record PlanService(
     /** A write is refused when the runner has saved the run at the same moment. */
     private static final int MAX_ATTEMPTS = 5;
 
+    /** A returned site's WAL is listed seconds after it has caught up, which is just when a move home is started. */
+    private static final Duration MOVE_PATIENCE = Duration.ofSeconds(15);
+
+    private static final Duration RETRY_DELAY = Duration.ofMillis(500);
+
     @Override
     public PlanRun startPlan(PlanStart request) {
         if (request.id().version() != 7) {
             throw ApiException.usage(
                     "Not a UUID of version 7: " + request.id(), "Make one of version 7");
         }
-        return PlanRunner.start(context, request, caller());
+        Stopwatch waited = Stopwatch.createStarted();
+        while (true) {
+            try {
+                return PlanRunner.start(context, request, caller());
+            } catch (ApiException e) {
+                if (request.to() == null
+                        || e.kind() != ApiException.Kind.UNAVAILABLE
+                        || waited.elapsed().compareTo(MOVE_PATIENCE) > 0) {
+                    throw e;
+                }
+                Uninterruptibles.sleepUninterruptibly(RETRY_DELAY);
+            }
+        }
     }
 
     private static String caller() {
