@@ -71,7 +71,7 @@
         <!-- Names the commit of the jars in dist, for ./holdfast. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.6.2</version>
+        <version>3.8.1</version>
         <executions>
           <execution>
             <id>stamp</id>

@@ -16,7 +16,7 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
     <dependency><groupId>io.projectreactor</groupId><artifactId>reactor-core</artifactId></dependency>
-    <!-- The versions are those of the Micronaut platform. The JDK's HTTP client takes the place of a second Netty. -->
+    <!-- The JDK's HTTP client takes the place of a second Netty. -->
     <dependency><groupId>com.azure</groupId><artifactId>azure-core</artifactId></dependency>
     <dependency><groupId>com.azure</groupId><artifactId>azure-core-http-jdk-httpclient</artifactId></dependency>
     <dependency>

@@ -122,7 +122,7 @@ final class CatalogChangeApplier {
                 tables.deferred().deleteOf(origin.toString(), entry.seq());
             }
         }
-        switch (OutboxApplyPlanner.plan(cursor, batch.entries())) {
+        return switch (OutboxApplyPlanner.plan(cursor, batch.entries())) {
             case OutboxApplyPlanner.Refuse(String message) -> throw batchRefused(origin, message);
             case OutboxApplyPlanner.Apply(List<OutboxEntry> entries, long moved) -> {
                 for (OutboxEntry entry : entries) {
@@ -139,9 +139,9 @@ final class CatalogChangeApplier {
                             new ReplicationCursorEntity(
                                     origin.toString(), moved, entries.getLast().epoch().encoded()));
                 }
-                return moved;
+                yield moved;
             }
-        }
+        };
     }
 
     /**

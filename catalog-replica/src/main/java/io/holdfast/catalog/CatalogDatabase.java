@@ -408,7 +408,7 @@ public final class CatalogDatabase implements AutoCloseable {
                             .formatted(databaseId, entries.size(), after, upTo),
                     "Stop its node, and rebuild it there: holdfast catalog rebuild --config node.yml --anew");
         }
-        return entries;
+        return List.copyOf(entries);
     }
 
     private long firstSeq() throws CatalogException {

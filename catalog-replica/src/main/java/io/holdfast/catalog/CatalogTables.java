@@ -101,6 +101,6 @@ record CatalogTables(
                             CatalogCodec.row(row, of == null ? Map.of() : of),
                             Optional.ofNullable(forgotten.get(row.pieceId()))));
         }
-        return found;
+        return List.copyOf(found);
     }
 }

@@ -375,7 +375,7 @@ public final class ManifestReader {
             holes.add(new ManifestEntry.Hole(offset, length));
             end = offset + length;
         }
-        return holes;
+        return List.copyOf(holes);
     }
 
     /** Returns a copy, so that a long-lived entry does not keep its node in memory. */

@@ -233,7 +233,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
                     new PoolFinding(self, false)
                             .text("lacks chunks; they are being repaired from the other site"));
         }
-        return problems;
+        return List.copyOf(problems);
     }
 
     /** Describes what this member lacks of pieces that are no longer needed. */

@@ -104,7 +104,7 @@ public record PoolSyncStatus(
                         "storage " + node + " of the pool, which does not have all of its share");
             }
         }
-        return reasons;
+        return List.copyOf(reasons);
     }
 
     /** Returns the reasons why some backups of the pool may be incomplete; empty if all are known to be complete. */

@@ -45,7 +45,7 @@ record DrillSource(Path folder, List<Path> skipped) {
                 parts.addAll(includedPaths(child));
             }
         }
-        return parts;
+        return List.copyOf(parts);
     }
 
     private static List<Path> children(Path path) throws IOException {

@@ -227,6 +227,6 @@ public final class DedupDomainAssigner {
                                 .formatted(site.word(), name));
             }
         }
-        return lines;
+        return List.copyOf(lines);
     }
 }

@@ -354,7 +354,7 @@ public final class ApplyCommand extends ApiCommand {
                                 .formatted(name, atDr ? " at DR" : "", field.after()));
             }
         }
-        return lines;
+        return List.copyOf(lines);
     }
 
     private static String nextSteps(ApplyPlan plan, List<Path> folders) {

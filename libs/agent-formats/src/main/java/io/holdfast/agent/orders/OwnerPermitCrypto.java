@@ -24,6 +24,7 @@ import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -91,7 +92,7 @@ public final class OwnerPermitCrypto {
                     PermitClients.parseFrom(permit.getClients()).getClientList()) {
                 all.put(WireCodec.uuid(client.getId(), "client id"), client.getKeyList());
             }
-            return all;
+            return Collections.unmodifiableMap(all);
         } catch (InvalidProtocolBufferException | FormatException e) {
             return Map.of();
         }

@@ -23,6 +23,7 @@ record MappedFile(Arena arena, MemorySegment sequential, MemorySegment randomAcc
     private static final MethodHandle MADVISE = madvise();
 
     /** Maps a whole file uninterruptibly, preserving the interrupt status. */
+    @SuppressWarnings("MustBeClosedChecker") // the MappedFile closes its arena
     static MappedFile of(Path file) throws IOException {
         boolean interrupted = false;
         try {

@@ -221,7 +221,7 @@ final class UploadBacklog {
             beyond.add(heaviest.remove());
             rest -= manifestBlocksByPack[beyond.getLast()];
         }
-        return beyond;
+        return List.copyOf(beyond);
     }
 
     /** Returns the disk space that sealed packs take. */

@@ -4,6 +4,7 @@ import com.google.common.base.CharMatcher;
 import de.siegmar.fastcsv.reader.CsvParseException;
 import de.siegmar.fastcsv.reader.CsvReader;
 import de.siegmar.fastcsv.reader.CsvRecord;
+import de.siegmar.fastcsv.reader.FieldMismatchStrategy;
 import io.holdfast.common.config.ConfigException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -33,8 +34,8 @@ final class CsvRowParser {
                         .fieldSeparator(separator)
                         .trimWhitespacesAroundQuotes(true)
                         .skipEmptyLines(false)
-                        .allowExtraFields(true)
-                        .allowMissingFields(true)
+                        .extraFieldStrategy(FieldMismatchStrategy.IGNORE)
+                        .missingFieldStrategy(FieldMismatchStrategy.IGNORE)
                         .ofCsvRecord(text + "\n" + SENTINEL_ROW)) {
             List<String> fields = List.of();
             for (CsvRecord record : reader) {

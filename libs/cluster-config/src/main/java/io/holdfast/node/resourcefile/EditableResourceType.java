@@ -491,23 +491,27 @@ public enum EditableResourceType {
         });
         String category = "";
         Optional<String> catalog = Optional.empty();
-        if (this == CLIENT) {
-            category = parseCritical(name, info.remove("category")) ? "critical" : "non-critical";
-            catalog = Optional.ofNullable(info.remove("catalog"));
-            info.putIfAbsent("domainKey", ClusterFolderCreator.DEFAULT_DOMAIN_KEY);
-            info.computeIfPresent("address", (_, address) -> withAgentPort(address));
-            info.computeIfPresent("drAddress", (_, address) -> withAgentPort(address));
-        } else if (this == POLICY) {
-            info.putIfAbsent("greenAt", "local");
-        } else if (this == REPLICATION) {
-            String remote = info.remove("remote");
-            if (remote == null) {
-                throw new FormatException(qualifiedName(name), "", "'remote'; it is missing");
+        switch (this) {
+            case CLIENT -> {
+                category =
+                        parseCritical(name, info.remove("category")) ? "critical" : "non-critical";
+                catalog = Optional.ofNullable(info.remove("catalog"));
+                info.putIfAbsent("domainKey", ClusterFolderCreator.DEFAULT_DOMAIN_KEY);
+                info.computeIfPresent("address", (_, address) -> withAgentPort(address));
+                info.computeIfPresent("drAddress", (_, address) -> withAgentPort(address));
             }
-            info.putAll(
-                    new ReplicationResource(Endpoint.parse(name), Endpoint.parse(remote))
-                            .toResource(id)
-                            .info());
+            case POLICY -> info.putIfAbsent("greenAt", "local");
+            case REPLICATION -> {
+                String remote = info.remove("remote");
+                if (remote == null) {
+                    throw new FormatException(qualifiedName(name), "", "'remote'; it is missing");
+                }
+                info.putAll(
+                        new ReplicationResource(Endpoint.parse(name), Endpoint.parse(remote))
+                                .toResource(id)
+                                .info());
+            }
+            default -> {}
         }
         return ResourceFields.canonical(
                 new Resource(

@@ -79,7 +79,7 @@ final class PgDatabaseCheck {
                 return List.of();
             }
         }
-        return missing;
+        return List.copyOf(missing);
     }
 
     /** Returns a message for each database that allows connections but does not open. */

@@ -407,7 +407,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                 throws JobFailed {
             List<byte[]> first = Lists.newArrayList(Iterators.limit(sorted, hook.sliceThreshold()));
             if (!sorted.hasNext()) {
-                return first;
+                return List.copyOf(first);
             }
             if (folder.parent == null) {
                 writer.requireNothingBeside();

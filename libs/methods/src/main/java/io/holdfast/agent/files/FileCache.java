@@ -24,6 +24,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -190,7 +191,7 @@ public final class FileCache implements Closeable {
                 chunks.put(chunk.fingerprint(), chunk.reference());
             }
         }
-        return chunks;
+        return Collections.unmodifiableMap(chunks);
     }
 
     /** Why a cache file is not used. The message names the file and the reason. */
@@ -261,7 +262,7 @@ public final class FileCache implements Closeable {
     public Map<Name, CachedFile> readFolder(byte[] folder) throws IOException {
         List<Long> blocks = index.blockOffsets(hash(folder));
         if (blocks.isEmpty()) {
-            return Map.of();
+            return new HashMap<>();
         }
         Map<Name, CachedFile> found = new HashMap<>();
         try {

@@ -78,7 +78,7 @@ final class FileCacheLookup implements AutoCloseable {
         for (FileCache cache : caches.reversed()) {
             try {
                 Map<FileCache.Name, FileCache.CachedFile> more = cache.readFolder(folder);
-                if (!cache.equals(completeCache) && !more.isEmpty()) {
+                if (!cache.equals(completeCache)) {
                     more.remove(FileCache.NODES_ENTRY);
                 }
                 if (known.isEmpty()) {

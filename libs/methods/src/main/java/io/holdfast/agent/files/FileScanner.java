@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.security.Principal;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -416,7 +415,7 @@ public class FileScanner {
         byte[] path = Posix.procPath(folderFd, name);
         List<String> all = Posix.llistxattr(path);
         if (all.isEmpty()) {
-            return Collections.emptySortedMap();
+            return new TreeMap<>();
         }
         SortedMap<String, byte[]> found = new TreeMap<>();
         long bytes = 0;

@@ -128,8 +128,7 @@ final class OverwriteCheck {
             throws IOException {
         FileAttributes wanted = entry.attributes();
         SortedMap<String, byte[]> xattrs = SCANNER.xattrs(folderFd, name);
-        if (!wanted.xattrs().containsKey(FileScanner.SELINUX_LABEL)
-                && xattrs.containsKey(FileScanner.SELINUX_LABEL)) {
+        if (!wanted.xattrs().containsKey(FileScanner.SELINUX_LABEL)) {
             xattrs.remove(FileScanner.SELINUX_LABEL); // a new file would get one too
         }
         return (stat.mode() & 07777) == wanted.mode()

@@ -109,7 +109,7 @@ record RestoreRoot(ManifestEntry top, byte[] path, IncludeFilter include) {
             }
             below.add(path.substring(spec.from().length() + 1));
         }
-        return below;
+        return List.copyOf(below);
     }
 
     private static JobFailed notInBackupError(CatalogRecord piece, String path) {

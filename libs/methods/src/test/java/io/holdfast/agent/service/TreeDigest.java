@@ -40,17 +40,17 @@ public final class TreeDigest {
         line.append(at.get("uid")).append(':').append(at.get("gid")).append(' ');
         line.append(((FileTime) at.get("lastModifiedTime")).to(TimeUnit.NANOSECONDS));
         int type = mode >> 12;
-        if (type == 010) {
-            line.append(' ').append(at.get("size")).append(' ').append(sha256(path));
-        } else if (type == 012) {
-            line.append(" -> ")
-                    .append(
-                            Files.readSymbolicLink(path)
-                                    .toUri()
-                                    .getRawPath()
-                                    .replace(Path.of("").toUri().getRawPath(), ""));
-        } else if (type == 2 || type == 6) {
-            line.append(" dev ").append(at.get("rdev"));
+        switch (type) {
+            case 010 -> line.append(' ').append(at.get("size")).append(' ').append(sha256(path));
+            case 012 ->
+                    line.append(" -> ")
+                            .append(
+                                    Files.readSymbolicLink(path)
+                                            .toUri()
+                                            .getRawPath()
+                                            .replace(Path.of("").toUri().getRawPath(), ""));
+            case 2, 6 -> line.append(" dev ").append(at.get("rdev"));
+            default -> {}
         }
         if (type != 4 && (int) at.get("nlink") > 1) {
             line.append(" = ").append(inodes.computeIfAbsent((Long) at.get("ino"), k -> name));

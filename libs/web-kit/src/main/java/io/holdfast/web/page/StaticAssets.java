@@ -21,7 +21,7 @@ public final class StaticAssets {
                     "logo.svg", new Asset("logo.svg", "image/svg+xml"),
                     "htmx.js",
                             new Asset(
-                                    WEBJARS_PATH + "htmx.org/2.0.4/dist/htmx.min.js", SCRIPT_TYPE),
+                                    WEBJARS_PATH + "htmx.org/2.0.11/dist/htmx.min.js", SCRIPT_TYPE),
                     "uplot.js",
                             new Asset(
                                     WEBJARS_PATH + "uplot/1.6.30/dist/uPlot.iife.min.js",

@@ -5,10 +5,8 @@ import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Glance;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Origin;
-import io.micronaut.views.jte.HtmlJteViewsRenderer;
 import jakarta.inject.Singleton;
 import java.time.InstantSource;
-import java.util.Map;
 
 /** The state that all console requests share. Thread-safe. */
 @Singleton
@@ -17,8 +15,7 @@ record ConsoleContext(
         NodeApi node,
         AnswerCache answerCache,
         ParsedClientCache clientCache,
-        InstantSource clock,
-        HtmlJteViewsRenderer<Map<String, Object>> views) {
+        InstantSource clock) {
 
     /**
      * Returns the node's API, acting as the user. Reads are called in this process. Other calls are signed with the user's key

@@ -1,5 +1,8 @@
 package io.holdfast.node.console;
 
+import gg.jte.ContentType;
+import gg.jte.TemplateEngine;
+import gg.jte.output.WriterOutput;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.HistoryView;
@@ -28,6 +31,10 @@ import org.jspecify.annotations.Nullable;
 
 /** One request for a console page: the user, and the node as that user sees it. Not thread-safe. */
 public final class ConsoleRequest extends WebExchange {
+    private static final TemplateEngine TEMPLATES =
+            TemplateEngine.createPrecompiled(
+                    null, ContentType.Html, ConsoleRequest.class.getClassLoader());
+
     private static final Duration STATUS_TTL = Duration.ofSeconds(1);
     private static final Duration PAGE_LOAD_WAIT = Duration.ofMillis(30);
     private static final Duration REFRESH_WAIT = Duration.ofMillis(1_500);
@@ -198,13 +205,11 @@ public final class ConsoleRequest extends WebExchange {
      * @param template below {@code src/main/jte}, without its extension
      */
     public MutableHttpResponse<?> render(String template, Object model) {
-        return html(
-                context.views()
-                                .render(
-                                        template,
-                                        Map.of("visit", this, "model", model),
-                                        httpRequest())
-                        ::writeTo);
+        return html(out ->
+                TEMPLATES.render(
+                        template + ".jte",
+                        Map.of("visit", this, "model", model),
+                        new WriterOutput(out)));
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.service.GcService;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -81,7 +82,7 @@ record SurvivingCopyProof(
             StoreGcClients.completeAtAll(responses, name).stream()
                     .forEach(i -> held.add(queriedPieces.get(i).piece()));
         }
-        return held;
+        return Collections.unmodifiableSet(held);
     }
 
     /**

@@ -83,7 +83,7 @@ final class XattrReader {
                     found.put(name, readWithGrowingBuffer(arena, state, file, key));
                 }
             }
-            return found;
+            return Collections.unmodifiableSortedMap(found);
         }
     }
 

@@ -401,7 +401,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                 begun.add(executor.submit(() -> checkAgent(client, address.get(), version)));
             }
         }
-        return begun;
+        return List.copyOf(begun);
     }
 
     /** Returns the address of a client's agent at this site; empty for devices, which take no packages. */

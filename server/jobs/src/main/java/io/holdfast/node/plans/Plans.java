@@ -178,6 +178,6 @@ public final class Plans {
                 problems.add(name + ": " + view.summary());
             }
         }
-        return problems;
+        return List.copyOf(problems);
     }
 }

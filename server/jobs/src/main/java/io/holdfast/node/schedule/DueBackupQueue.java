@@ -239,7 +239,7 @@ final class DueBackupQueue {
             }
         }
         waitReasons = reasons;
-        return selected;
+        return List.copyOf(selected);
     }
 
     /** Whether a client's backups have run for its {@link #DAILY_TIME_SHARE} within the last day. */

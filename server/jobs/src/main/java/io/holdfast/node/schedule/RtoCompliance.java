@@ -10,6 +10,7 @@ import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobTotals;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -63,7 +64,7 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
                 times.put(
                         client,
                         new RtoCompliance(target, Optional.ofNullable(measured.get(client)))));
-        return times;
+        return Collections.unmodifiableMap(times);
     }
 
     /** Returns the estimate for each client with a suitable restore in the cluster state, whatever its policy. */

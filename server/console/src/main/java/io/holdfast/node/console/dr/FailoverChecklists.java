@@ -199,7 +199,7 @@ public final class FailoverChecklists {
                                 "The node " + soFar.doing(),
                                 formatMillis(soFar.doingMillis()),
                                 ""));
-        return items;
+        return List.copyOf(items);
     }
 
     private static ChecklistItem completedStep(StepView step) {
