@@ -256,6 +256,28 @@ class GuestRecoveryIT extends LibvirtMachine {
                 .doesNotContain("nbd", "error_policy", ".sock");
     }
 
+    /** The private libvirt has a {@code /run} of its own, so its QEMU fails to connect, as one under AppArmor does. */
+    @Test
+    void aGuestThatCannotReachTheAgentIsWrittenFirst() throws Exception {
+        Backup backup = linux("walled", "", "");
+        sh(
+                "virsh undefine walled; echo scratch = $(mktemp -d /run/holdfast.XXXXXX) >>agent/libvirt.conf");
+        try {
+            assertThat(complete(host.restore(backup, "libvirt://walled?test")).getMessage())
+                    .contains("has booted from a copy of its backup");
+            assertNothingLeft();
+
+            complete(host.restore(backup, "libvirt://walled?start"));
+
+            assertThat(awaitHostName("walled")).isEqualTo("boot1-good0-bad0");
+            sh("qemu-img compare -U -f raw walled.raw images/walled-vdb.qcow2");
+            assertThat(sh("qemu-img info -U images/walled-vda.qcow2")).doesNotContain("nbd");
+        } finally {
+            sh(
+                    "rmdir $(sed -n 's/^scratch = //p' agent/libvirt.conf); sed -i /^scratch/d agent/libvirt.conf");
+        }
+    }
+
     private static void assertNothingLeft() throws IOException {
         assertThat(sh("virsh list --all; ls -A images $ROOT/var/lib/libvirt/qemu"))
                 .doesNotContain("holdfast");

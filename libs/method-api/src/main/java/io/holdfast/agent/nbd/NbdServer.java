@@ -34,6 +34,7 @@ public final class NbdServer implements AutoCloseable {
     private final List<Thread> connections = new ArrayList<>();
     private final LinkedHashMap<Place, byte[]> cache = new LinkedHashMap<>(64, 0.75f, true);
     private volatile @Nullable IOException failure;
+    private volatile boolean wasReached;
 
     private record Place(StoredImage disk, int block) {}
 
@@ -68,6 +69,7 @@ public final class NbdServer implements AutoCloseable {
         try {
             while (true) {
                 SocketChannel channel = listener.accept();
+                wasReached = true;
                 connections.removeIf(thread -> !thread.isAlive());
                 connections.add(
                         Thread.ofPlatform()
@@ -104,6 +106,11 @@ public final class NbdServer implements AutoCloseable {
             cache.pollFirstEntry();
         }
         return fetched.getFirst();
+    }
+
+    /** Whether anybody has connected. AppArmor and SELinux keep QEMU from that by default. */
+    public boolean wasReached() {
+        return wasReached;
     }
 
     /** Throws the first failure to read the backup. QEMU has got an I/O error for it. */

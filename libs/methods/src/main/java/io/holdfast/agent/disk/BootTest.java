@@ -185,16 +185,24 @@ final class BootTest {
         }
         try (NbdServer server =
                 ServedDisk.serveAll(host, stored, socket, new JobMonitor((_, _, _) -> {}))) {
-            String seen;
             try {
-                seen = boot(guest, "its backup");
+                String seen = boot(guest, "its backup");
+                server.checkHealthy();
+                return seen;
             } catch (JobFailed e) {
                 server.checkHealthy(); // the likelier cause
-                throw e;
+                if (server.wasReached() || overlays.isEmpty()) {
+                    throw e;
+                }
+                monitor.say("libvirt", ServedDisk.UNREACHED + ErrorText.of(e));
             }
-            server.checkHealthy();
-            return seen;
         }
+        ImageRestorer.requireSpace(stored, stored.names(), folder);
+        for (Map.Entry<String, Path> disk : overlays.entrySet()) {
+            new ImageRestorer(stored, disk.getKey() + ImageRestorer.STREAM_SUFFIX)
+                    .writeFile(new QemuImage(disk.getValue(), QemuImage.QCOW2));
+        }
+        return boot(guest, "a copy of its backup");
     }
 
     private void createOverlay(Map<String, Path> overlays, String disk, QemuImage.Backing backing)

@@ -166,7 +166,7 @@ record GuestRestore(
                 warm.discard();
             }
             if (start) {
-                start(guest.value("uuid"));
+                start(guest.value("uuid"), images);
             }
         }
         return "Guest %s %s %s%s, with its disks in %s%s%s%s"
@@ -236,18 +236,23 @@ record GuestRestore(
 
     private String resume(LiveRestore unfinished) throws IOException {
         if (!stored.dryRun()) {
-            unfinished.run();
+            var _ = unfinished.run(false);
         }
         return "The rest of the disks of guest %s %s copied from this backup, keeping its writes"
                 .formatted(name, stored.dryRun() ? "would be" : "is");
     }
 
-    private void start(String uuid) throws IOException {
+    private void start(String uuid, Map<String, Path> images) throws IOException {
         GuestPower.noteStart(uuid);
         Optional<LiveRestore> live = LiveRestore.find(host, stored, uuid);
         if (live.isPresent()) {
-            live.get().run();
-            return;
+            if (live.get().run(true)) {
+                return;
+            }
+            for (Map.Entry<String, Path> disk : images.entrySet()) {
+                writeDisk(disk.getKey(), disk.getValue(), false);
+            }
+            GuestPower.noteStart(uuid);
         }
         try {
             host.virsh("start", uuid);

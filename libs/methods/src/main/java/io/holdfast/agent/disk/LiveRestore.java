@@ -77,21 +77,35 @@ final class LiveRestore {
                 : Optional.of(new LiveRestore(host, stored, guest, overlays));
     }
 
-    /** Returns when the guest no longer depends on the agent. */
-    void run() throws IOException {
+    /**
+     * Returns when the guest no longer depends on the agent.
+     *
+     * @param isNew whether the overlays are still empty
+     * @return false if they are, and the guest has not started because QEMU has not reached the agent
+     */
+    boolean run(boolean isNew) throws IOException {
         try (NbdServer server =
                 ServedDisk.serveAll(
                         host, stored, overlays.getFirst().backing().socket(), monitor)) {
             if (!host.isActive(uuid)) {
                 // Applies to this run only; the stored definition keeps its own policy.
                 guest.pauseOnDiskErrors();
-                host.virshWithInput(guest.xml(), "create", "/dev/stdin");
+                try {
+                    host.virshWithInput(guest.xml(), "create", "/dev/stdin");
+                } catch (JobFailed e) {
+                    if (!isNew || server.wasReached() || host.isActive(uuid)) {
+                        throw e;
+                    }
+                    monitor.say("libvirt", ServedDisk.UNREACHED + ErrorText.of(e));
+                    return false;
+                }
             }
             for (Overlay overlay : overlays) {
                 monitor.countFile();
                 pull(overlay, server);
             }
             flush();
+            return true;
         } catch (CancellationException e) {
             monitor.warn(advice());
             throw e;

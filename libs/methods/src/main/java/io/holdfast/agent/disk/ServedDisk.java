@@ -23,6 +23,9 @@ import java.util.regex.Pattern;
  * @param socket as libvirt names it
  */
 record ServedDisk(UUID piece, int number, Path socket) {
+    static final String UNREACHED =
+            "the guest does not start from its backup, as under AppArmor or SELinux, so its disks are written first: ";
+
     private static final Pattern URI_FORM =
             Pattern.compile(
                     "nbd\\+unix:///(\\w{8}(?:-\\w{4}){3}-\\w{12})\\.(\\d{1,5})\\?socket=(/.*/holdfast-\\w+\\.sock)");
