@@ -68,7 +68,7 @@ public record GcPlanView(List<Store> stores) {
      * @param stays whether it keeps its data from being collected
      * @param reason why it does or does not
      * @param bytes the size of all data that it references
-     * @param ownBytes the part that no backup earlier in the list references
+     * @param ownBytes of a kept backup, what expiring it alone would free; otherwise the part that none earlier in the list references
      */
     public record Piece(UUID piece, boolean stays, String reason, long bytes, long ownBytes) {}
 }

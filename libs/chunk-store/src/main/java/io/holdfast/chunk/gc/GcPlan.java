@@ -63,7 +63,7 @@ public record GcPlan(
      *
      * @param stays whether it is kept, with all that it references
      * @param bytes the size of all that it references; equal to {@code ownBytes} for a partial or orphaned piece
-     * @param ownBytes the part that no earlier line references; kept pieces come first, oldest first
+     * @param ownBytes of a kept piece, the part that no other kept one references; otherwise the part that no earlier line does
      */
     public record PieceLine(UUID piece, boolean stays, String reason, long bytes, long ownBytes) {}
 
@@ -132,12 +132,18 @@ public record GcPlan(
         sorted.sort(Comparator.comparing(Root::stays).reversed().thenComparingInt(Root::frame));
         BitSet before = new BitSet();
         BitSet needed = new BitSet();
+        BitSet shared = new BitSet();
         for (Root root : sorted) {
             fates.checkCancelled();
             BitSet reached = root.backup() ? new BitSet() : (BitSet) before.clone();
             ReachableFrames.mark(singleton(root.frame()), graph, reached);
             BitSet own = (BitSet) reached.clone();
             own.andNot(before);
+            if (root.stays() && root.backup()) {
+                BitSet again = (BitSet) reached.clone();
+                again.and(before);
+                shared.or(again);
+            }
             before.or(reached);
             if (root.stays()) {
                 needed.or(reached);
@@ -151,6 +157,22 @@ public record GcPlan(
                             totals.bytes(root.backup() ? reached : own),
                             totals.bytes(own)));
         }
+        // What a kept piece shares is known only now. This second pass walks each frame once.
+        BitSet walked = new BitSet();
+        for (int i = 0; !shared.isEmpty() && i < sorted.size() && sorted.get(i).stays(); i++) {
+            fates.checkCancelled();
+            BitSet earlier = (BitSet) walked.clone();
+            ReachableFrames.mark(singleton(sorted.get(i).frame()), graph, walked);
+            BitSet own = (BitSet) walked.clone();
+            own.andNot(earlier);
+            own.andNot(shared);
+            PieceLine line = lines.get(i);
+            lines.set(
+                    i,
+                    new PieceLine(
+                            line.piece(), true, line.reason(), line.bytes(), totals.bytes(own)));
+        }
+
         BitSet remaining = new BitSet();
         remaining.set(0, end);
         remaining.andNot(needed);

@@ -167,4 +167,27 @@ class GcPlanTest {
                 .extracting(p -> p.reason() + " " + p.bytes() + " " + p.ownBytes())
                 .containsExactly("kept for P30D 30 30", "expired 20 20");
     }
+
+    @Test
+    void aBackupOwnsOnlyWhatItsExpiryWouldFree() throws IOException {
+        int[][] children = {{}, {}, {0, 1}, {0}};
+        GcPlan plan =
+                GcPlan.of(
+                        List.of(
+                                new Root(new UUID(2, 1), 2, true, "first", true),
+                                new Root(new UUID(2, 2), 3, true, "second", true)),
+                        4,
+                        _ -> 10,
+                        f -> children[f],
+                        new BitSet(),
+                        new FrameGcStates(),
+                        GcState.initial(GcState.Config.DEFAULT, ONE),
+                        ORDER,
+                        CALM,
+                        (_, _) -> GcPlan.Fate.ORPHANED,
+                        _ -> {});
+        assertThat(plan.pieces())
+                .extracting(p -> p.reason() + " " + p.bytes() + " " + p.ownBytes())
+                .containsExactly("first 30 20", "second 20 10");
+    }
 }
