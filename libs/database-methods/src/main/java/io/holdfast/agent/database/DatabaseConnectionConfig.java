@@ -7,6 +7,8 @@ import io.holdfast.standard.BooleanParser;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
@@ -37,6 +39,7 @@ final class DatabaseConnectionConfig {
                     "user",
                     "password",
                     "ca",
+                    "unverified",
                     "programs",
                     "run-as",
                     "logs",
@@ -109,11 +112,38 @@ final class DatabaseConnectionConfig {
     }
 
     boolean allowsScratchServer() throws JobFailed {
+        return flag("scratch-server", true);
+    }
+
+    private boolean flag(String key, boolean otherwise) throws JobFailed {
         try {
-            return get("scratch-server").map(BooleanParser::parse).orElse(true);
+            return get(key).map(BooleanParser::parse).orElse(otherwise);
         } catch (FormatException e) {
-            throw new JobFailed("In " + file + ", scratch-server is neither yes nor no");
+            throw new JobFailed("In " + file + ", " + key + " is neither yes nor no");
         }
+    }
+
+    /** Without a CA, anybody on the way to another machine could pose as the server, and get the password and the data. */
+    void requireVerified() throws IOException {
+        Optional<String> host = get("host").filter(name -> !name.startsWith("/"));
+        if (host.isPresent()
+                && get("ca").isEmpty()
+                && !flag("unverified", false)
+                && !isThisMachine(host.get())) {
+            throw JobFailed.refusal(
+                    "The database server %s is on another machine, and nothing verifies it. In %s, name its CA file as 'ca', or accept the risk with 'unverified = yes'"
+                            .formatted(host.get(), file));
+        }
+    }
+
+    private static boolean isThisMachine(String host) throws IOException {
+        for (InetAddress address : InetAddress.getAllByName(host)) {
+            if (!address.isLoopbackAddress()
+                    && NetworkInterface.getByInetAddress(address) == null) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Returns the settings file, which may not exist. */

@@ -137,12 +137,10 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     }
 
     private MariaDbClientRunner server(Identifier identifier) throws IOException {
+        DatabaseConnectionConfig server = DatabaseConnectionConfig.of(home, name, identifier);
+        server.requireVerified();
         return MariaDbPassword.resolve(
-                new MariaDbClientRunner(
-                        DatabaseConnectionConfig.of(home, name, identifier),
-                        name.equals("mysql"),
-                        "",
-                        ""));
+                new MariaDbClientRunner(server, name.equals("mysql"), "", ""));
     }
 
     private String database(Identifier identifier) {

@@ -41,6 +41,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
     static PgClientRunner connect(
             DatabaseConnectionConfig server, JobMonitor monitor, List<String> databases)
             throws IOException {
+        server.requireVerified();
         List<JobFailed> failures = new ArrayList<>();
         for (String database : databases) {
             try {
