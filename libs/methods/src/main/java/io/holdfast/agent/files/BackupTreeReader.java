@@ -377,6 +377,11 @@ final class BackupTreeReader implements PieceWriter.Source {
             if (!listing.isEmpty() && sources.includes(path)) {
                 view.warnIfLive(folder, path, spec.isSystem(), monitor);
             }
+            if (listing.hasRunningDatabase() && sources.includes(path) && !view.isFrozen(folder)) {
+                monitor.leaveOut(
+                        path,
+                        "is the folder of a database that runs or has crashed, so its copy may not start. Exclude it and add the database as a source, or turn on --snapshot");
+            }
             FolderInProgress parent = folder.parent;
             boolean mounted =
                     folder.stat.mountRoot()

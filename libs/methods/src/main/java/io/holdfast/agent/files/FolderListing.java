@@ -3,18 +3,27 @@ package io.holdfast.agent.files;
 import io.holdfast.agent.piece.JobMonitor;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Locale;
 
 /** The names in a folder that is backed up, however many they are. Not thread-safe. */
 final class FolderListing implements AutoCloseable {
+    /** Files that PostgreSQL, and MariaDB and MySQL, have in their data folder only until they are shut down. */
+    private static final List<byte[]> RUNNING_DATABASE_MARKERS =
+            List.of(
+                    RestoreFolderManager.utf8("postmaster.pid"),
+                    RestoreFolderManager.utf8("ibtmp1"));
+
     private final ExternalSorter sorter;
     private final JobMonitor monitor;
     private final int maxNames;
     private long count;
     private boolean hasCacheTag;
     private boolean hasStoreMarker;
+    private boolean hasRunningDatabase;
 
     FolderListing(BackupJob.Pass pass) {
         this.sorter = new ExternalSorter(pass.spec().cacheFolder(), pass.hook().sortMemoryBytes());
@@ -39,6 +48,7 @@ final class FolderListing implements AutoCloseable {
             count = 0;
             hasCacheTag = false;
             hasStoreMarker = false;
+            hasRunningDatabase = false;
             throw e;
         }
     }
@@ -47,6 +57,9 @@ final class FolderListing implements AutoCloseable {
         monitor.checkCancelled();
         hasCacheTag |= FileScanner.isCacheTag(name);
         hasStoreMarker |= ChunkStoreExclusion.isMarker(name);
+        for (byte[] marker : RUNNING_DATABASE_MARKERS) {
+            hasRunningDatabase |= Arrays.equals(name, marker);
+        }
         sorter.add(name);
         return ++count <= maxNames;
     }
@@ -65,6 +78,10 @@ final class FolderListing implements AutoCloseable {
 
     boolean hasStoreMarker() {
         return hasStoreMarker;
+    }
+
+    boolean hasRunningDatabase() {
+        return hasRunningDatabase;
     }
 
     Iterator<byte[]> sorted() {

@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * ({@link PendingFsyncs}). Owners and devices need root; otherwise one warning is logged. Owners are mapped by name ({@link OwnerMapper}).
  */
 public final class RestoreJob {
+    private static final int OWNER_ONLY_MODE = 0700;
+
     /** Twice the depth that fits in PATH_MAX; only a crafted piece is deeper. */
     static final int MAX_DEPTH = 4096;
 
@@ -186,6 +188,14 @@ public final class RestoreJob {
                     monitor.info(spec.target(), symlinkTrace.symlinkNotice());
                 }
                 EmptyTargetCheck.check(fd, spec, piece, start);
+                boolean keepPrivate =
+                        symlinkTrace.isNew() && CopyExposure.isExposed(piece, start, spec.target());
+                if (keepPrivate) {
+                    Posix.fchmod(fd, OWNER_ONLY_MODE, spec.target());
+                    monitor.info(
+                            spec.target(),
+                            "is open to its owner only, because a folder above the original keeps others out");
+                }
                 if (sync != null) {
                     sync.begin();
                     monitor.phase("restore");
@@ -200,6 +210,10 @@ public final class RestoreJob {
                                         start.include(),
                                         sync)
                                 .run(start.top());
+                if (keepPrivate) {
+                    Posix.fchmod(
+                            fd, OWNER_ONLY_MODE, spec.target()); // it has got the original's mode
+                }
                 context.pendingFsyncs().sync(fd, spec.target(), symlinkTrace.isNew());
                 // After an error, a file that the backup lacks may be the only copy of one that it
                 // could not restore.

@@ -186,8 +186,7 @@ final class SnapshotView implements AutoCloseable {
     void warnIfLive(FolderInProgress folder, byte[] path, boolean isSystem, JobMonitor monitor) {
         long device = folder.stat.device();
         if (this == NONE
-                || liveDeviceBySnapshot.containsKey(device)
-                || readOnlyDevices.contains(device)
+                || isFrozen(folder)
                 || folder.parent != null && folder.parent.stat.device() == device) {
             return;
         }
@@ -200,6 +199,12 @@ final class SnapshotView implements AutoCloseable {
                         + (jointsByPath.get(ByteBuffer.wrap(path)) instanceof Live(String reason)
                                 ? reason
                                 : "the agent did not find it when it took the snapshots"));
+    }
+
+    /** Whether a folder is read from a snapshot, or cannot change. */
+    boolean isFrozen(FolderInProgress folder) {
+        return liveDeviceBySnapshot.containsKey(folder.stat.device())
+                || readOnlyDevices.contains(folder.stat.device());
     }
 
     @Override

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -193,6 +194,37 @@ class SourcesTest {
         assertThat(backup.warnings()).isZero();
         assertThat(restored(backup))
                 .containsExactly("etc/hosts", "home/ada/CACHEDIR.TAG", "home/ada/a");
+    }
+
+    @Test
+    void theFolderOfARunningDatabaseMakesNoGoodBackupUnlessItIsExcluded() throws Exception {
+        for (String marker : List.of("postmaster.pid", "ibtmp1")) {
+            Path file = Files.writeString(source.resolve("home/ada/" + marker), "4711");
+            jobs.rules = FileScanner.Rules.of(List.of());
+            assertThat(backup().warnings()).isEqualTo(1);
+            assertThat(jobs.log).anyMatch(line -> line.contains("the folder of a database"));
+            assertThat(backup("etc").warnings()).isZero();
+            jobs.rules = FileScanner.Rules.of(List.of("ada"));
+            assertThat(backup().warnings()).isZero();
+            Files.delete(file);
+        }
+    }
+
+    @Test
+    void aCopyIsNoMoreOpenThanTheFoldersAboveItsOriginal() throws Exception {
+        Files.setPosixFilePermissions(dir, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.setPosixFilePermissions(
+                source.resolve("home"), PosixFilePermissions.fromString("rwxr-x---"));
+        BackupJob.Result backup = backup();
+        Files.move(source, dir.resolve("lost"));
+
+        for (String from : List.of("home/ada", "home/ada/a", "etc")) {
+            Path copy = dir.resolve(from.replace('/', '-'));
+            jobs.restore(backup.pieceHeader(), copy, from, List.of());
+            assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(copy)))
+                    .as(from)
+                    .isEqualTo(from.equals("etc") ? "rwxr-xr-x" : "rwx------");
+        }
     }
 
     @Test
