@@ -17,6 +17,7 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.UndoCopy;
 import io.holdfast.standard.WalSource;
 import java.time.ZoneId;
 import java.util.Comparator;
@@ -40,7 +41,7 @@ final class RetentionGrouping {
     private final Map<UUID, BackupMarks> marksByClient = new HashMap<>();
     private final Map<UUID, MachinesInService> machinesByClient = new HashMap<>();
 
-    /** For each client, the sources of each series of its regular backups. */
+    /** For each client, the sources of each series that a regular backup may end. */
     private final Map<UUID, Map<String, List<String>>> seriesSourcesByClient = new HashMap<>();
 
     private final Map<UUID, Optional<FoundGuests>> guestsByClient = new HashMap<>();
@@ -52,7 +53,7 @@ final class RetentionGrouping {
         this.queries = queries;
         findLastOfGoneGuests(backups);
         for (CatalogRecord backup : backups) {
-            if (isRegular(backup)) {
+            if (canBeSucceeded(backup)) {
                 seriesSourcesByClient
                         .computeIfAbsent(backup.client(), _ -> new HashMap<>())
                         .computeIfAbsent(
@@ -176,6 +177,8 @@ final class RetentionGrouping {
         }
         if (isClean(backup) && isConfirmed(backup) && !machinesOf(backup).changes().isEmpty()) {
             // Otherwise a machine's last unconfirmed backups would stay for ever.
+            List.copyOf(coveredSeries)
+                    .forEach(series -> coveredSeries.add(series + unconfirmedSuffix(backup)));
             coveredSeries.add(seriesKey(backup) + unconfirmedSuffix(backup));
         }
         if (isClean(backup) && !marksOf(backup).entries().isEmpty()) {
@@ -215,6 +218,13 @@ final class RetentionGrouping {
                 || (takesAll
                         && !sources.contains(ClientResource.RESCUE_SOURCE)
                         && sources.stream().anyMatch(above -> ClientResource.isIn(source, above)));
+    }
+
+    /** Imports, undo copies and logs hold what no later backup does. */
+    private static boolean canBeSucceeded(CatalogRecord backup) {
+        return !backup.optional().containsKey(CatalogRecord.IMPORTED)
+                && !UndoCopy.is(backup)
+                && !WalSource.isOf(backup);
     }
 
     /** Whether a backup has all the sources that its client then had, and lacks nothing. */

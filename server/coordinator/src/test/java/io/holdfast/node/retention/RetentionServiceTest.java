@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -177,7 +178,9 @@ class RetentionServiceTest {
         assertThat(counting.countingOf(rows.getLast()).alsoFor())
                 .containsExactlyInAnyOrder(
                         RetentionService.seriesKey(rows.get(0)),
-                        RetentionService.seriesKey(rows.get(1)));
+                        RetentionService.seriesKey(rows.get(1)),
+                        RetentionService.seriesKey(rows.get(3)),
+                        RetentionService.seriesKey(rows.get(4)));
         assertThat(counting.countingOf(rows.get(4)).alsoFor()).isEmpty();
 
         for (UUID excluding : List.of(TestCluster.CRIT, TestCluster.GROUP)) {
@@ -186,8 +189,63 @@ class RetentionServiceTest {
                             new RetentionGrouping(cluster.lookup(), rows)
                                     .countingOf(rows.getLast())
                                     .alsoFor())
-                    .containsExactly(RetentionService.seriesKey(rows.get(0)));
+                    .containsExactlyInAnyOrder(
+                            RetentionService.seriesKey(rows.get(0)),
+                            RetentionService.seriesKey(rows.get(3)),
+                            RetentionService.seriesKey(rows.get(4)));
             cluster.set(excluding, Map.of("exclude", ""));
+        }
+    }
+
+    @Test
+    void nothingOutlivesItsPolicyOnceEverySourceHasANewerGoodBackup() {
+        List<String> lists = List.of("/a", "/b", "/a/in", "/a\n/b");
+        List<Map<String, String>> flaws =
+                List.of(
+                        Map.of(),
+                        Map.of(JobRecord.PARTIAL_KEY, "true"),
+                        Map.of(JobRecord.LEFT_OUT_KEY, "1"),
+                        Map.of(JobRecord.MISSING_SOURCES_KEY, "/a"));
+        for (int seed = 0; seed < 20; seed++) {
+            Random random = new Random(seed);
+            TestCluster cluster = TestCluster.create();
+            List<CatalogRecord> rows = new ArrayList<>();
+            int good = 1 + random.nextInt(6);
+            for (int n = 0; n <= 6; n++) {
+                Map<String, String> fields =
+                        new HashMap<>(
+                                n == good
+                                        ? Map.of()
+                                        : flaws.get(
+                                                n > good
+                                                        ? 2 + random.nextInt(2)
+                                                        : random.nextInt(4)));
+                fields.put("sources", n == good ? lists.getLast() : lists.get(random.nextInt(4)));
+                rows.add(
+                        cluster.complete(cluster.backup(TestCluster.CRIT, n + 1), 7, fields)
+                                .row()
+                                .orElseThrow());
+            }
+            RetentionGrouping grouping = new RetentionGrouping(cluster.lookup(), rows);
+            List<RetentionPlan.Piece> pieces =
+                    rows.stream()
+                            .map(row ->
+                                    new RetentionPlan.Piece(
+                                            row.piece(),
+                                            grouping.seriesKey(row),
+                                            row.backupTimeMicros(),
+                                            Retention.parse("P1D"),
+                                            false,
+                                            true,
+                                            false,
+                                            grouping.countingOf(row)))
+                            .toList();
+
+            assertThat(RetentionPlan.of(pieces, cluster.now() + 2 * DAY, true).expiring())
+                    .extracting(verdict -> verdict.piece().id())
+                    .as("seed %d", seed)
+                    .containsAll(rows.subList(0, good).stream().map(CatalogRecord::piece).toList())
+                    .doesNotContain(rows.get(good).piece());
         }
     }
 
