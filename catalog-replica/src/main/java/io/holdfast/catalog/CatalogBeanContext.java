@@ -7,6 +7,7 @@ import io.micronaut.inject.qualifiers.Qualifiers;
 import io.micronaut.transaction.SynchronousTransactionManager;
 import java.io.IOException;
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import javax.sql.DataSource;
@@ -22,6 +23,9 @@ final class CatalogBeanContext {
      */
     private static final String SQLITE_SETTINGS =
             "?journal_mode=WAL&synchronous=FULL&foreign_keys=true&busy_timeout=";
+
+    /** Bounds a call to a server that has died or moved, which TCP alone would notice after hours. */
+    private static final Duration MAX_STATEMENT_TIME = Duration.ofMinutes(10);
 
     private CatalogBeanContext() {}
 
@@ -82,6 +86,11 @@ final class CatalogBeanContext {
         if (config.isMariaDb()) {
             return url
                     + (url.indexOf('?') < 0 ? "?" : "&")
+                    + (url.contains("socketTimeout=")
+                            ? ""
+                            : "socketTimeout="
+                                    + config.lockTimeout().plus(MAX_STATEMENT_TIME).toMillis()
+                                    + "&")
                     + "sessionVariables=innodb_lock_wait_timeout="
                     + Math.max(1, config.lockTimeout().toSeconds());
         }

@@ -10,6 +10,7 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.PortalApi;
 import io.holdfast.node.api.Route;
+import io.holdfast.node.api.Sizes;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Uuid7;
 import java.io.ByteArrayInputStream;
@@ -41,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  * write without a response yields {@code UNKNOWN}. Thread-safe.
  */
 public final class RestClient {
+    /** The largest body that a node reads. */
+    public static final int MAX_BODY_BYTES = 1 << 20;
+
     private static final String API_PREFIX = "/api/v1";
     private static final String GZIP = "gzip";
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -210,6 +214,12 @@ public final class RestClient {
     }
 
     private static HttpRequest.BodyPublisher publisher(byte[] content) {
+        if (content.length > MAX_BODY_BYTES) {
+            throw ApiException.usage(
+                    "These changes take %s, and one request has at most 1 MiB; nothing was changed"
+                            .formatted(Sizes.of(content.length)),
+                    "Divide them among several files");
+        }
         return content.length == 0
                 ? HttpRequest.BodyPublishers.noBody()
                 : HttpRequest.BodyPublishers.ofByteArray(content);

@@ -1,6 +1,7 @@
 package io.holdfast.web.http;
 
 import com.google.common.cache.CacheBuilder;
+import io.holdfast.node.client.RestClient;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -8,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Limits the large request bodies that each user sends to one server: each is in the heap several times. Thread-safe. */
 public final class RequestBodyLimiter {
-    public static final int MAX_BODY_BYTES = 1 << 20;
+    public static final int MAX_BODY_BYTES = RestClient.MAX_BODY_BYTES;
 
     /** Bodies up to this size do not count towards the limit. */
     public static final int SMALL_BODY_BYTES = 8 << 10;
