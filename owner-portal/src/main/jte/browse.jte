@@ -9,9 +9,8 @@
   <div class="narrow center stack">
     <div><a class="crumb" href="/">My data /</a><h1>What do you want to restore from ${system.name()}?</h1></div>
     @template.missing(model)
-    <form class="row bottom" action="${at}">@template.points(stay, model)<input type="hidden" name="path" value="${model.path()}"><button class="btn">Show</button></form>
     <form class="stack" method="post" action="${at}">@template.kit.csrf(stay)
-      <input type="hidden" name="point" value="${model.backup().piece().toString()}"><input type="hidden" name="path" value="${model.path()}">
+      <div class="row bottom">@template.points(stay, model)<input type="hidden" name="path" value="${model.path()}"><button class="btn" name="show" value="1">Show</button></div>
       <p><b class="path">${model.path().isEmpty() ? root : RestoreSelection.join(root, model.path())}</b>, on ${stay.formatTime(model.backup().backupTime())}. @if(!model.path().isEmpty())<a href="${model.folderLink(model.parentFolder())}">One folder up</a>@endif</p>
       @if(model.listingError().isEmpty() && model.backups().size() > 1)<p><a href="${PageLinks.to("/systems/" + system.id() + "/changes", "point", model.backup().piece(), "folder", model.path().isEmpty() ? root : RestoreSelection.join(root, model.path()))}">What changed since an earlier backup</a></p>@endif
       @if(!model.listingError().isEmpty())
@@ -29,7 +28,7 @@
             @endif
           @endfor
         </ul>
-        <p class="note">Tick what you want on this page, or nothing for the whole folder. @if(model.entries().size() > OwnerRestoreController.PAGE_SIZE)<a href="${model.folderLink(model.path()) + "&skip=" + (model.offset() + OwnerRestoreController.PAGE_SIZE)}">Next ${OwnerRestoreController.PAGE_SIZE}</a>@endif</p>
+        <p class="note">Tick what you want on this page, or nothing for the whole folder. @if(model.offset() > 0)<a href="${model.folderLink(model.path()) + "&skip=" + Math.max(0, model.offset() - OwnerRestoreController.PAGE_SIZE)}">Previous ${OwnerRestoreController.PAGE_SIZE}</a> @endif@if(model.entries().size() > OwnerRestoreController.PAGE_SIZE)<a href="${model.folderLink(model.path()) + "&skip=" + (model.offset() + OwnerRestoreController.PAGE_SIZE)}">Next ${OwnerRestoreController.PAGE_SIZE}</a>@endif</p>
       @endif
       @if(!model.backup().dumps().isEmpty())<p class="note">Of ${String.join(", ", model.backup().dumps())} you get the files of a dump, in a new folder. The backup team can restore the database, guest or system itself.</p>@endif
       @template.where(stay, system, model.otherTargets())

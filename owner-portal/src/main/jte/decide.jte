@@ -20,13 +20,13 @@
       </ul>
       @template.hints(model.jobModel().job())
       @if(!model.testProgramOutput().isEmpty())<p class="notice">@template.kit.i("info")<span class="said"><b>${test.program()} says:</b> ${String.join("\n", model.testProgramOutput())}</span></p>@endif
-      @if(back && !test.job().equals(system.undecided()))<p>There is a newer test of ${system.name()}, so the folder of this one may be gone. <a href="/tests">See that test</a>.</p>
+      @if(back && !test.job().equals(system.undecided()))<p>There is a newer test of ${system.name()}, which has deleted the folder of this one, so it certifies nothing. <a href="/tests">See the tests</a>.</p>
       @elseif(back)<p>Look for yourself before you answer: on ${model.jobModel().job().clientName()}, in <b class="path">${test.target()}</b>. That folder is deleted by the next test.</p>
       @else<p><a href="/systems/${system.id().toString()}/test">Fixed, test again</a>; or tell the backup team here.</p>@endif
       <div class="field"><label for="comment">Comment <small>(may stay empty)</small></label><textarea id="comment" name="comment" maxlength="${OwnerApi.Judgement.MOST_CHARS}"></textarea></div>
       <%-- Both answers look alike: the owner decides, not the design. --%>
       <div class="answer">
-        @if(back && test.whole() && !model.jobModel().plan().selection().piece().facts().label().isWarning())<button class="btn" name="satisfied" value="yes"><span class="good">@template.kit.i("check")</span>Yes, I am satisfied</button>@endif
+        @if(back && test.job().equals(system.undecided()) && test.whole() && !model.jobModel().plan().selection().piece().facts().label().isWarning())<button class="btn" name="satisfied" value="yes"><span class="good">@template.kit.i("check")</span>Yes, I am satisfied</button>@endif
         <button class="btn" name="satisfied" value="no"><span class="bad">@template.kit.i("cross")</span>No, something is wrong</button>
       </div>
       <p class="note">Your answer is signed with your key, and cannot be changed.</p>

@@ -7,14 +7,14 @@
 !{var total = model.total(); var rated = total.ratedOutcomes(); var lines = model.lines(); var parts = model.statsByPeriod();}
 !{gg.jte.Content heads = @`<th class="num p2">Backups</th><th class="num">Successful</th><th class="num p2">Uploaded</th><th class="num p2">Backup takes</th><th class="num p2">Restores</th><th class="num">Restore takes</th>`;}
 @template.page(stay = stay, title = "Report", at = "report", content = @`
-  <form class="filters" action="/report" aria-label="Report">
+  <form class="filters" action="/report" aria-label="Report" data-shows>
     <select class="auto" name="system" aria-label="Systems"><option value="">All my systems</option>
       @for(var system : model.systems())<option value="${system.id().toString()}" selected="${system.id().toString().equals(model.selectedId())}">${system.name()}</option>@endfor</select>
     <select class="auto" name="days" aria-label="Period">
       @for(int period : BackupReport.PERIOD_CHOICES_DAYS)<option value="${period}" selected="${period == model.days()}">Last ${BackupReport.periodLabel(period)}</option>@endfor</select>
     <button class="btn">Show</button>
-    <span class="end row"><a class="btn" href="${PageLinks.to("/report.csv", "system", model.selectedId(), "days", model.days())}">@template.kit.i("download")CSV</a>
-      <button class="btn primary" type="button" data-print>@template.kit.i("print")Print or save as PDF</button></span>
+    <span class="end row"><button class="btn" formaction="/report.csv">@template.kit.i("download")CSV</button>
+      <button class="btn primary" type="button" data-print data-shown>@template.kit.i("print")Print or save as PDF</button></span>
   </form>
   <article class="card report">
     <header class="head"><div><h1>Backups of ${lines.size() == 1 ? lines.getFirst().system().name() : PageFormat.count(lines.size(), "system")}, last ${BackupReport.periodLabel(model.days())}</h1>

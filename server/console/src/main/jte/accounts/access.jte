@@ -23,7 +23,7 @@
       <tr><td><b>${user.name()}</b> @if(user.problem() != null)@template.kit.badge("bad", user.problem())@endif</td><td>${Rights.parse(user.rights()).title()}</td>
         <td class="p2">${user.way().words()}@if(user.signOn() != null)<div class="soft">${user.signOn()}</div>@endif</td><td class="p3">${user.by()}</td>
         <td>@if(user.name().equals(visit.userName()))<a class="btn quiet" href="/account">Your account</a>@else
-          @if(admin)@template.accounts.act("user/set", user.name(), "Change")@endif
+          @if(admin)<a class="btn quiet" href="${io.holdfast.web.page.PageLinks.to("/do/user/set", "0", user.name(), "role", user.rights(), "back", "/access")}">Change<span class="sr"> ${user.name()}</span>…</a>@endif
           @if(revokes)@template.accounts.act("user/remove", user.name(), "Remove")@endif
         @endif</td></tr>
     @endfor

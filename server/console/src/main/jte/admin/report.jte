@@ -13,12 +13,12 @@
     @if(report != null)<p>${PageFormat.count(report.clients().size(), "client")} of ${group == null ? visit.nodeInfo().cluster() : "group " + group}, ${AdminReportText.period(report)}.</p>@endif</div>
   <div class="row">@template.kit.cli(model.command())</div>
 </div>
-<form class="filters" action="/report" aria-label="Report">
+<form class="filters" action="/report" aria-label="Report" data-shows>
   <select class="auto" name="days" aria-label="Period">@for(int days : model.periods())<option value="${days}" selected="${days == model.scope().days()}">Last ${days == 1 ? "24 hours" : days + " days"}</option>@endfor</select>
   <select class="auto" name="group" aria-label="Group"><option value="">All groups</option>@for(var name : model.groups())<option value="${name}" selected="${name.equals(group)}">${name}</option>@endfor</select>
   <button class="btn">Show</button>
   @if(report != null)<span class="end row">@if(CommandRunner.canRun(visit, "alert set"))<a class="btn quiet" href="/alerts#alerts">@template.kit.i("mail")Get it by mail</a>@endif
-    <a class="btn" href="${model.linkTo("/report.csv")}">@template.kit.i("download")CSV</a><button class="btn" type="button" data-print>@template.kit.i("print")Print</button></span>@endif
+    <button class="btn" formaction="/report.csv">@template.kit.i("download")CSV</button><button class="btn" type="button" data-print data-shown>@template.kit.i("print")Print</button></span>@endif
 </form>
 @template.kit.error(model.error())
 @if(report != null && report.clients().isEmpty())

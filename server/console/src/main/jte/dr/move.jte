@@ -16,7 +16,7 @@
     <form class="confirm" method="post" action="/dr/switchover">
       <p>${SiteStatusSummary.capitalizedName(sites.passive())} becomes active, and nothing is lost. Running jobs get 60 s to end; a longer backup continues afterwards, a longer restore has to be started again.</p>
       @if(sites.isDrActive())
-        @if(sites.view().backedUp() > sites.view().ownAddresses())<p><b>First stop the work on the clients at DR, and <a href="/clients">back them up</a> a last time.</b> Their files do not move automatically.</p>@endif
+        @if(sites.view().backedUp() > sites.view().ownAddresses())<p><b>This moves no files. To bring applications home with their data, <a href="/plans?kind=home">move their plans</a>, which switches over too.</b> Otherwise first stop the work on the clients at DR, and <a href="/clients">back them up</a> a last time.</p>@endif
         @if(sites.view().waiting() > 0)<p>Backups resume for ${PageFormat.count(sites.view().waiting(), "client")}.</p>@endif
       @elseif(outlook != null && outlook.othersWaiting() + outlook.criticalWaiting().size() > 0)
         <p class="warn">Without a stand-in, and backed up only if DR can reach them: ${PageFormat.count(outlook.othersWaiting() + outlook.criticalWaiting().size(), "client")}.</p>

@@ -11,6 +11,8 @@
   @template.kit.error(model.error())
   @if(mayRun && !model.plans().isEmpty() && visit.sites().isDrActive())
     <section class="block narrow">@template.plans.start(visit, model.plans())</section>
+  @elseif(mayRun && !model.plans().isEmpty() && visit.sites().areBothReachable())
+    <details class="block narrow" open="${!visit.field("kind").isEmpty()}"><summary>Move a plan to the other site</summary>@template.plans.start(visit, model.plans())</details>
   @endif
   @for(var plan : model.plans())
     <section class="block">

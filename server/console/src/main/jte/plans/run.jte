@@ -16,6 +16,8 @@
       <form class="row space" method="post" action="${path}">@template.kit.csrf(visit)
         @if(run.state() == PlanRun.State.STOPPED)
           <button class="btn primary" name="action" value="RETRY">Retry what has failed</button>
+          !{var losses = PlanRunPage.lossesOfSkip(run);}
+          @if(!losses.isEmpty())<label><input type="checkbox" name="accept" value="1"> If it is skipped, ${String.join("; ", losses)}. I accept that.</label>@endif
           <button class="btn" name="action" value="SKIP">Skip it</button>
         @endif
         <button class="btn quiet" name="action" value="CANCEL">Cancel the ${run.noun()}</button>

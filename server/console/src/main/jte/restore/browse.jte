@@ -37,15 +37,15 @@
       @else
         <form action="/restore/where" class="stack">
           @if(model.isFile())@template.restore.file(visit, model)@else@template.restore.folder(visit, model)@endif
-          <div class="row"><button class="btn primary">Continue</button>
+          <div class="row"><button class="btn primary" data-shown>Continue</button>
             <%-- The token is the button's value, so that Continue does not put it into an address. --%>
-            @if(offersDownload && model.isFile())<button class="btn" formmethod="post" formaction="/restore/download" name="csrf" value="${visit.csrfToken()}">Download</button>@endif
+            @if(offersDownload && model.isFile())<button class="btn" data-shown formmethod="post" formaction="/restore/download" name="csrf" value="${visit.csrfToken()}">Download</button>@endif
             <a class="btn quiet" href="/restore">Back</a></div>
         </form>
         @if(offersDownload)
           @if(!model.isFile())
             <form method="post" action="/restore/download" class="row">@template.kit.csrf(visit)@template.restore.carried(piece.piece(), "folder", model.path(), "")
-              <button class="btn">Download this folder as zip</button></form>
+              <button class="btn" data-shown>Download this folder as zip</button></form>
           @endif
           <p class="note">${model.isFile() ? "Download gives the chosen version" : "From the backup of " + PageFormat.timestamp(piece.backupTime())}. The client's agent decrypts it, and it passes through the backup server, which could read it.</p>
         @elseif(model.viaClient().isEmpty())
@@ -54,11 +54,11 @@
       @endif
     </section>
     <section class="stack" aria-labelledby="when"><h2 id="when">Another time</h2>
-      <form action="/restore" class="row bottom">@template.restore.carried(null, "path", model.path(), model.viaClient())
+      <form action="/restore" class="row bottom" data-shows>@template.restore.carried(null, "path", model.path(), model.viaClient())
         <div class="field"><label for="backup">Backup</label><select id="backup" name="piece">
           @for(var backup : model.backups())<option value="${backup.piece().toString()}" selected="${backup.piece().equals(piece.piece())}">${RestorePointChoices.label(backup)}</option>@endfor
         </select></div><button class="btn">Show</button></form>
-      <form action="/restore" class="row bottom">@template.restore.carried(null, "path", model.path(), model.viaClient())<input type="hidden" name="client" value="${piece.clientName()}">
+      <form action="/restore" class="row bottom" data-shows>@template.restore.carried(null, "path", model.path(), model.viaClient())<input type="hidden" name="client" value="${piece.clientName()}">
         <div class="field"><label for="day">Or the end of a day</label><input id="day" name="day" type="date" required></div><button class="btn">Show that day</button></form>
       @if(model.viaClient().isEmpty() && model.error() == null && model.backups().size() > 1)
         <p><a href="${PageLinks.to("/restore/changes", "point", piece.piece(), "folder", model.path())}">What changed since an earlier backup</a></p>

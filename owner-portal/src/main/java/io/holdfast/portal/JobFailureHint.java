@@ -1,9 +1,11 @@
 package io.holdfast.portal;
 
 import io.holdfast.node.api.JobView;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Identifier;
 import io.holdfast.web.model.RestoreSelection;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -82,7 +84,11 @@ public record JobFailureHint(String message, String advice) {
         Stream<JobFailureHint> whole =
                 Stream.of(job.message())
                         .filter(message -> !message.isEmpty())
-                        .map(message -> of("", message))
+                        .map(message ->
+                                of(
+                                        EndReason.ofWord(
+                                                Objects.requireNonNullElse(job.reason(), "")),
+                                        message))
                         .filter(hint ->
                                 lines.isEmpty()
                                         || job.state() == JobView.State.FAILED
@@ -92,6 +98,16 @@ public record JobFailureHint(String message, String advice) {
 
     private static String absolutePath(String root, String path) {
         return path.startsWith("/") ? path : RestoreSelection.join(root, path);
+    }
+
+    /** A storage's error may name its media agent, which is not the owner's to switch on. */
+    static JobFailureHint of(EndReason reason, String message) {
+        return reason == EndReason.STORAGE_UNREACHABLE
+                ? new JobFailureHint(
+                        message,
+                        "The backup storage does not answer; your system is not the cause. "
+                                + DEFAULT_ADVICE)
+                : of("", message);
     }
 
     static JobFailureHint of(String prefix, String message) {

@@ -36,9 +36,12 @@ public record MyDataPage(List<Card> cards, Map<UUID, Row> jobs, int offset) {
                     : DailyStatusChart.label(days).replaceAll(", \\d+ none planned", "");
         }
 
-        /** Whether the system is in use, and has a backup problem or no backup at all. */
+        /** Whether the system is in use, and has a backup problem, no backup at all, or a rejected test. */
         public boolean needsAttention() {
-            return !system.retired() && (history.newest() == null || history.trouble() != null);
+            return !system.retired()
+                    && (history.newest() == null
+                            || history.trouble() != null
+                            || system.certification() == OwnerApi.Certification.NOT_CERTIFIED);
         }
     }
 

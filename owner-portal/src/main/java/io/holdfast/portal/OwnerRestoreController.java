@@ -346,6 +346,9 @@ public class OwnerRestoreController {
     @Post("/systems/{id}/restore")
     HttpResponse<?> dryRunRestore(PortalRequest request, UUID id) {
         Choice choice = readChoice(request, id);
+        if (!request.field("show").isEmpty()) {
+            return request.redirect(choice.folderLink(choice.path()));
+        }
         List<String> names = selectedPaths(request, choice);
         String root = choice.backup().root();
         return switch (request.field("where")) {

@@ -37,6 +37,6 @@ public record WarningBanner(String lead, String text) {
                                 + (change == null
                                         ? "."
                                         : " since " + dateFormat.apply(change.at()) + "."),
-                        "Systems that have a stand-in (a replacement machine) there are backed up and restored. The others wait for the main site."));
+                        "Systems that still run, or have a stand-in (a replacement machine) there, are backed up and restored. My data shows which ones wait for the main site."));
     }
 }

@@ -2,6 +2,8 @@ package io.holdfast.portal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.standard.EndReason;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -22,5 +24,16 @@ class JobFailureHintTest {
                     """)
     void aMessageGetsItsAdvice(String message, String advice) {
         assertThat(JobFailureHint.of("/srv/x: ", message).advice()).contains(advice);
+    }
+
+    @Test
+    void aSilentStorageIsNotTheOwnersSystem() {
+        assertThat(
+                        JobFailureHint.of(
+                                        EndReason.STORAGE_UNREACHABLE,
+                                        "The storage media agent does not answer")
+                                .advice())
+                .contains("backup storage")
+                .doesNotContain("Switch");
     }
 }

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param safety its protection level, and whether that satisfies the policy
  * @param identifiers its pairs, logical as stored and physical as resolved
  * @param log newest lines last, bounded
+ * @param reason of a FAILED job: the kind of its cause, such as {@code storage-unreachable}
  */
 public record JobView(
         UUID id,
@@ -51,7 +52,8 @@ public record JobView(
         @Nullable Double protectedSeconds,
         Safety safety,
         List<Pair> identifiers,
-        List<LogLine> log) {
+        List<LogLine> log,
+        @Nullable String reason) {
     public JobView {
         identifiers = List.copyOf(identifiers);
         log = List.copyOf(log);
@@ -83,7 +85,8 @@ public record JobView(
                 protectedSeconds,
                 safety,
                 identifiers,
-                lines);
+                lines,
+                reason);
     }
 
     /** The state of a job. */

@@ -75,7 +75,7 @@ public final class JobsCommand extends ApiCommand {
                         "SAFETY",
                         "METADATA");
         for (JobView job : jobs) {
-            String level = job.level();
+            String level = JobCommandSupport.isDryRun(job) ? "dry-run" : job.level();
             String waitSuffix =
                     job.state() == JobView.State.OPEN
                                     && job.progress().phase().startsWith(JobView.Progress.WAITS)

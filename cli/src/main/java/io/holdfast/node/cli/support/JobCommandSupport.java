@@ -375,7 +375,7 @@ public final class JobCommandSupport {
         return word.substring(0, 1).toUpperCase(Locale.ROOT) + word.substring(1);
     }
 
-    private static boolean isDryRun(JobView job) {
+    public static boolean isDryRun(JobView job) {
         return job.jobKind() == JobKind.RESTORE
                 && job.identifiers().stream()
                         .anyMatch(pair ->

@@ -34,7 +34,8 @@ class JobCommandSupportTest {
                         null,
                         new FakeNodeApi("a", "LEADER", true).safety,
                         List.of(new JobView.Pair(output, output)),
-                        List.of()));
+                        List.of(),
+                        null));
     }
 
     @Test

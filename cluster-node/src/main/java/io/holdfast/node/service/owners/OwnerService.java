@@ -176,6 +176,12 @@ public final class OwnerService implements OwnerApi {
                         .orElse(null),
                 newest(jobs, OwnerRestoreParams::isRestoreTest)
                         .filter(job -> job.openedMicros() > judged)
+                        // Each test deletes the folder of the one before, even if it is cancelled.
+                        .filter(job ->
+                                jobs.stream()
+                                        .filter(OwnerRestoreParams::isRestoreTest)
+                                        .noneMatch(
+                                                later -> later.openedMicros() > job.openedMicros()))
                         .map(JobRecord::id)
                         .orElse(null));
     }

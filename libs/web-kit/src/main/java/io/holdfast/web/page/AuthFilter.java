@@ -25,8 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class AuthFilter<E extends WebExchange> {
     private static final String EXCHANGE_ATTRIBUTE = "holdfast.exchange";
+    private static final String FORM_ATTRIBUTE = "holdfast.form";
 
     private final Class<E> exchangeType;
+    private final RepeatedForms repeatedForms = new RepeatedForms();
 
     protected AuthFilter(Class<E> exchangeType) {
         this.exchangeType = exchangeType;
@@ -61,7 +63,7 @@ public abstract class AuthFilter<E extends WebExchange> {
         return exchange.isCrossSite() ? Optional.of(exchange.rejectCrossSite()) : admit(exchange);
     }
 
-    /** Reads the form and checks its CSRF token. */
+    /** Reads the form, checks its CSRF token, and answers a repeat of it. */
     @RequestFilter
     @Order(2)
     @ExecuteOn(TaskExecutors.BLOCKING)
@@ -72,13 +74,25 @@ public abstract class AuthFilter<E extends WebExchange> {
         if (exchange.isPublicRoute()) {
             return Optional.empty();
         }
-        return exchange.isReadOnly() ? redirect(exchange) : exchange.checkCsrfToken();
+        if (exchange.isReadOnly()) {
+            return redirect(exchange);
+        }
+        return exchange.checkCsrfToken()
+                .or(() -> {
+                    var form =
+                            new RepeatedForms.Submission(
+                                    exchange.csrfToken(), exchange.pathAndQuery(), exchange.body());
+                    request.setAttribute(FORM_ATTRIBUTE, form);
+                    return repeatedForms.begin(form);
+                });
     }
 
     @ResponseFilter
     @Order(0)
     public void addSecurityHeaders(HttpRequest<?> request, MutableHttpResponse<?> response) {
         exchange(request, exchangeType).ifPresent(this::finish);
+        request.getAttribute(FORM_ATTRIBUTE, RepeatedForms.Submission.class)
+                .ifPresent(form -> repeatedForms.end(form, response));
         WebExchange.addSecurityHeaders(response);
     }
 

@@ -60,6 +60,16 @@ function selection(changed) {
 addEventListener('pageshow', () => selection());
 document.addEventListener('change', event => selection(event.target));
 
+// A choice that is not shown yet: buttons that would act on what is still shown wait for Show.
+function unshown() {
+  const waits = $$('[data-shows] :is(select, input[type="date"])').some(field => field.options
+      ? field.selectedIndex !== Math.max(0, [...field.options].findIndex(option => option.defaultSelected))
+      : field.value !== field.defaultValue);
+  $$('[data-shown]').forEach(button => Object.assign(button, {disabled: waits, title: waits ? 'Press Show first' : ''}));
+}
+addEventListener('pageshow', unshown);
+document.addEventListener('change', unshown);
+
 // "/" finds, "g" and a letter goes: d disaster recovery, j jobs, c clients, r restore, p policies, o overview.
 const places = {o: '/', d: '/dr', j: '/jobs', c: '/clients', r: '/restore', p: '/policies'};
 let went = 0;

@@ -114,7 +114,8 @@ public final class ApiViewFactory {
                                         input(queries, job, p),
                                         queries.view(RestoreSpec.withoutGrant(p.output()))))
                         .toList(),
-                withLog ? tracked.lines() : List.of());
+                withLog ? tracked.lines() : List.of(),
+                job.state() == JobState.FAILED ? job.reason().word() : null);
     }
 
     /** Resolves a job's input. A restore reads from a site that still keeps its piece. */

@@ -10,6 +10,7 @@ import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.PlanStep;
@@ -189,6 +190,13 @@ public final class RunPlanner {
 
     /** Prepares the idle machines while the others work, then stops those, and backs them up. */
     private void addMove() {
+        if (queries.activeSite() != site
+                && queries.state().divergenceReports().stream()
+                        .anyMatch(DivergenceReport::isOpen)) {
+            throw ApiException.refused(
+                    "The report of the returned site is not signed, so the switchover would be refused; nothing was stopped",
+                    "Review and sign it: holdfast reconcile");
+        }
         if (queries.state().replicationStatus().mode() != ReplicationStatus.Mode.SYNC) {
             throw ApiException.refused(
                     "A move needs both sites in SYNC; nothing was stopped",

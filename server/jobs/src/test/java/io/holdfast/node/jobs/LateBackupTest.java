@@ -10,6 +10,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.plans.LateBackupGuard;
+import io.holdfast.node.plans.RunPlanner;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
@@ -196,6 +197,26 @@ class LateBackupTest {
                         .withReplicated(List.of("/data"), true)
                         .toCommand());
         assertThat(late()).isEmpty();
+    }
+
+    @Test
+    void theWayHomeStopsNothingBeforeTheReportIsSigned() {
+        local.set(TestCluster.NIGHTLY, Map.of("zone", "Europe/Berlin"));
+        returnLate();
+        var home =
+                new PlanApi.PlanStart(
+                        UUID.randomUUID(),
+                        "critical",
+                        false,
+                        "local",
+                        false,
+                        null,
+                        false,
+                        false,
+                        null,
+                        false);
+        assertThatThrownBy(() -> RunPlanner.plan(dr.lookup(), home, "ada", Moment.of(dr.now())))
+                .hasMessageContaining("is not signed");
     }
 
     private void start(String source, Site machine, boolean test, boolean isWalUnlisted) {

@@ -410,7 +410,8 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                 null,
                 safety,
                 List.of(new JobView.Pair(LOCATION, LOCATION)),
-                List.of(new JobView.LogLine("WARNING", "a/b", "vanished")));
+                List.of(new JobView.LogLine("WARNING", "a/b", "vanished")),
+                null);
     }
 
     @Override

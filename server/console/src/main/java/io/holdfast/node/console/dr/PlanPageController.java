@@ -16,6 +16,7 @@ import io.micronaut.http.annotation.Post;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -38,20 +39,20 @@ class PlanPageController {
 
     @Post("/plans/start")
     HttpResponse<?> start(ConsoleRequest request) {
-        String kind = request.field("kind");
-        boolean changesClients = kind.equals("run") || kind.equals("home");
+        Optional<PlanRunKind> kind = PlanRunKind.ofWord(request.field("kind"));
+        boolean changesClients = kind.isPresent();
         if (changesClients && !DrFormSupport.isConfirmed(request, request.sites().view().name())) {
-            return request.redirect(PageLinks.to("/plans", "wrong", "word"));
+            return formAgain(request, "word");
         }
         if (changesClients && !DrFormSupport.isCurrentEpoch(request)) {
-            return request.redirect(PageLinks.to("/plans", "wrong", "epoch"));
+            return formAgain(request, "epoch");
         }
         var start =
                 new PlanApi.PlanStart(
                         Uuid7.of(request.now().toEpochMilli(), random),
                         request.field("plan"),
                         !changesClients,
-                        kind.equals("home") ? Site.LOCAL.word() : null,
+                        kind.flatMap(PlanRunKind::destination).map(Site::word).orElse(null),
                         false,
                         null,
                         false,
@@ -63,6 +64,20 @@ class PlanPageController {
         } catch (ApiException e) {
             return list(request, e);
         }
+    }
+
+    private static HttpResponse<?> formAgain(ConsoleRequest request, String wrong) {
+        return request.redirect(
+                PageLinks.to(
+                        "/plans",
+                        "wrong",
+                        wrong,
+                        "plan",
+                        request.field("plan"),
+                        "kind",
+                        request.field("kind"),
+                        "trusted",
+                        request.field("trusted")));
     }
 
     @Get("/plans/runs/{id}")
@@ -98,6 +113,16 @@ class PlanPageController {
                                         "action",
                                         request.field("action"),
                                         "RETRY, SKIP or CANCEL"));
+        if (action == PlanApi.PlanAction.SKIP
+                && request.field("accept").isEmpty()
+                && !PlanRunPage.lossesOfSkip(request.api().planRun(id)).isEmpty()) {
+            return show(
+                    request,
+                    id,
+                    ApiException.refused(
+                            "Nothing was skipped, because that would give up data.",
+                            "Retry, or tick that you accept the loss."));
+        }
         try {
             var _ =
                     request.api()

@@ -35,6 +35,23 @@ public record PlanRunPage(
         return Letters.lower(state.name()).replace('_', ' ');
     }
 
+    /** What the applications would lack if the failed tasks were skipped. */
+    public static List<String> lossesOfSkip(PlanRun run) {
+        return run.tasks().stream()
+                .filter(task -> task.state() == TaskState.FAILED)
+                .flatMap(task ->
+                        switch (task.kind()) {
+                            case LAST_BACKUP, LAST_WAL ->
+                                    Stream.of(
+                                            task.clientName()
+                                                    + " goes on without what it wrote since its previous backup");
+                            case RESTORE -> Stream.of(task.clientName() + " is not recovered");
+                            default -> Stream.<String>empty();
+                        })
+                .distinct()
+                .toList();
+    }
+
     public String title() {
         return "Plan %s: %s at %s".formatted(run.request().plan(), run.noun(), run.site());
     }

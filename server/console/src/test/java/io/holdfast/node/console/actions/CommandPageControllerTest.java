@@ -26,14 +26,17 @@ import io.holdfast.web.page.HttpsCertificate;
 import io.holdfast.web.page.PageServer;
 import java.io.IOException;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -67,7 +70,7 @@ class CommandPageControllerTest {
                             new Somebody(
                                     Caller.operator(role, Rights.parse(role), null),
                                     node.context,
-                                    "token"));
+                                    "token-" + role));
         }
     }
 
@@ -137,7 +140,14 @@ class CommandPageControllerTest {
                 http.send(
                         request(role, path)
                                 .header("Content-Type", "application/x-www-form-urlencoded")
-                                .POST(HttpRequest.BodyPublishers.ofString("csrf=token&" + form))
+                                .POST(
+                                        HttpRequest.BodyPublishers.ofString(
+                                                "csrf="
+                                                        + URLEncoder.encode(
+                                                                "token-" + role,
+                                                                StandardCharsets.UTF_8)
+                                                        + "&"
+                                                        + form))
                                 .build(),
                         HttpResponse.BodyHandlers.ofString());
         Optional<String> next = answer.headers().firstValue("Location");
@@ -168,6 +178,35 @@ class CommandPageControllerTest {
             }
         }
         assertThat(post(ADMIN, "/do/init", "0=/x").statusCode()).isEqualTo(404);
+    }
+
+    private static HttpRequest export() {
+        return request(ADMIN, "/do/export")
+                .header("Content-Type", "application/x-www-form-urlencoded")
+                .POST(HttpRequest.BodyPublishers.ofString("back=/twice&csrf=token-" + ADMIN))
+                .build();
+    }
+
+    @Test
+    void aFormThatIsSentTwiceRunsOnce() throws Exception {
+        List<String> runs =
+                Stream.generate(() ->
+                                http.sendAsync(export(), HttpResponse.BodyHandlers.discarding()))
+                        .limit(2)
+                        .toList()
+                        .stream()
+                        .map(answer -> answer.join().headers().firstValue("Location").orElseThrow())
+                        .toList();
+        assertThat(runs.getFirst()).contains("run=").isEqualTo(runs.getLast());
+
+        var _ = post(ADMIN, "/do/backups", "");
+        assertThat(
+                        http.send(export(), HttpResponse.BodyHandlers.discarding())
+                                .headers()
+                                .firstValue("Location"))
+                .as("after another form, it is meant")
+                .get()
+                .isNotEqualTo(runs.getFirst());
     }
 
     @Test

@@ -98,7 +98,8 @@ class RestoreStepsTest {
                         null,
                         null,
                         List.of(new JobView.Pair(output, output)),
-                        List.of());
+                        List.of(),
+                        null);
         return new RestoreJobPageModel(
                 job, RestorePlan.of(job, HOME), FakeNodeApi.JOB, false, 0, null);
     }
