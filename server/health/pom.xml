@@ -22,6 +22,7 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>storage-service</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>

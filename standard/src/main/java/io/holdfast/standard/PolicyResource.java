@@ -18,6 +18,7 @@ import java.util.UUID;
  * <tr><td>{@code drMayExpireFirst}</td><td>{@code true} or {@code false}</td><td>absent: {@code false}</td></tr>
  * <tr><td>{@code lock}</td><td>a duration such as {@code P30D}, or {@code until-expiry}</td><td>absent: none</td></tr>
  * <tr><td>{@code rpo}</td><td>a time such as {@code 3h}</td><td>absent: none</td></tr>
+ * <tr><td>{@code criticalRpo}</td><td>the same</td><td>absent: none</td></tr>
  * <tr><td>{@code rto}</td><td>the same</td><td>absent: none</td></tr>
  * <tr><td>{@code maxShrink}</td><td>percent, 1 to 100</td><td>absent: 50</td></tr>
  * <tr><td>{@code quota}</td><td>a size such as {@code 500GB}, or {@code none}</td><td>absent: none</td></tr>
@@ -40,6 +41,7 @@ import java.util.UUID;
  * @param quota bytes that each of its clients may send within 30 days
  * @param lockUntilExpiry whether each piece is locked for as long as {@code retention} is known to keep it. {@code lock} is then
  *     the duration in {@code retention}, which every piece gets; those that a count keeps get more
+ * @param criticalRpo the objective of critical clients, if there is no {@code rpo}
  */
 public record PolicyResource(
         String name,
@@ -52,7 +54,8 @@ public record PolicyResource(
         Optional<Duration> rto,
         int maxShrink,
         Optional<Long> quota,
-        boolean lockUntilExpiry) {
+        boolean lockUntilExpiry,
+        Optional<Duration> criticalRpo) {
     /** The default {@link #maxShrink}, in percent. */
     public static final int USUAL_SHRINK = 50;
 
@@ -77,6 +80,7 @@ public record PolicyResource(
     private static final String NO_QUOTA_TEXT = "none";
 
     public static final String RPO = "rpo";
+    public static final String CRITICAL_RPO = "criticalRpo";
     public static final String RTO = "rto";
 
     /** More frequent backups would overload a client. */
@@ -121,6 +125,7 @@ public record PolicyResource(
     public PolicyResource {
         ResourceInfo.requireText("policy name", name);
         rpo.ifPresent(time -> requireInRange(name, RPO, time, MIN_RPO));
+        criticalRpo.ifPresent(time -> requireInRange(name, CRITICAL_RPO, time, MIN_RPO));
         rto.ifPresent(time -> requireInRange(name, RTO, time, MIN_RTO));
         if (lockUntilExpiry) {
             requireKnownExpiry(name, retention, drMayExpireFirst);
@@ -174,7 +179,8 @@ public record PolicyResource(
                 Optional.empty(),
                 USUAL_SHRINK,
                 Optional.empty(),
-                false);
+                false,
+                Optional.empty());
     }
 
     /**
@@ -235,6 +241,11 @@ public record PolicyResource(
                 all.keepFor(), 0, all.daily(), all.weekly(), all.monthly(), all.yearly());
     }
 
+    /** The recovery point objective of a client. */
+    public Optional<Duration> rpoOf(boolean critical) {
+        return rpo.or(() -> criticalRpo.filter(_ -> critical));
+    }
+
     public Retention retentionAt(Site site) {
         return site == Site.DR ? retentionDr.orElse(retention) : retention;
     }
@@ -261,7 +272,9 @@ public record PolicyResource(
                         .map(text -> info.parse(MAX_SHRINK_KEY, text, PolicyResource::parsePercent))
                         .orElse(USUAL_SHRINK),
                 parseQuota(info),
-                untilExpiry);
+                untilExpiry,
+                info.optional(CRITICAL_RPO)
+                        .map(text -> info.parse(CRITICAL_RPO, text, TimeSpan::parse)));
     }
 
     static Optional<Long> parseQuota(ResourceInfo info) {
@@ -303,6 +316,7 @@ public record PolicyResource(
             info.put(LOCK, lockUntilExpiry ? UNTIL_EXPIRY : Retention.of(lock).toString());
         }
         rpo.ifPresent(time -> info.put(RPO, TimeSpan.of(time)));
+        criticalRpo.ifPresent(time -> info.put(CRITICAL_RPO, TimeSpan.of(time)));
         rto.ifPresent(time -> info.put(RTO, TimeSpan.of(time)));
         quota.ifPresent(bytes -> info.put(QUOTA, formatQuota(bytes)));
         if (maxShrink != USUAL_SHRINK) {

@@ -66,6 +66,7 @@ public final class ResourceFields {
                                     "greenAt",
                                     "lock",
                                     "rpo",
+                                    PolicyResource.CRITICAL_RPO,
                                     "rto",
                                     "maxShrink",
                                     PolicyResource.QUOTA)),

@@ -193,7 +193,8 @@ class FormatsTest {
                                 Optional.empty(),
                                 PolicyResource.USUAL_SHRINK,
                                 Optional.empty(),
-                                false)
+                                false,
+                                Optional.empty())
                         .toResource(ID),
                 new CatalogResource("main", Endpoint.parse("10.10.11.44:9873"), true)
                         .toResource(ID),

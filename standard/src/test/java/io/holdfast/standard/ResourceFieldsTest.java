@@ -67,7 +67,8 @@ class ResourceFieldsTest {
                                     Optional.empty(),
                                     PolicyResource.USUAL_SHRINK,
                                     Optional.empty(),
-                                    false)
+                                    false,
+                                    Optional.empty())
                             .toResource(ID),
                     new CatalogResource("main", Endpoint.parse("10.10.11.44:2"), true)
                             .toResource(ID),

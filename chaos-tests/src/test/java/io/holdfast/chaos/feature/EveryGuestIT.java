@@ -101,7 +101,8 @@ class EveryGuestIT {
         run(2, "client", "guests", "crit", "--acknowledge", "nobody");
         run(0, "client", "guests", "crit", "--acknowledge", "old 01");
         run(0, "backup", "crit");
-        cluster.awaitStatus(status -> status.needs().isEmpty());
+        cluster.awaitStatus(status ->
+                status.needs().stream().noneMatch(need -> need.subject().startsWith("client ")));
         assertThat(run(0, "retention", "show", "--pieces", "--json"))
                 .contains("the last backup of guest old 01", lastOfOld.piece().toString());
         run(
@@ -130,7 +131,8 @@ class EveryGuestIT {
                 .contains("could not be listed")
                 .doesNotContain("vanished");
         assertThat(newest().optional().get("lacks")).contains(some, "libvirt://web");
-        assertThat(cluster.holdfast.status().needs()).isNotEmpty();
+        assertThat(cluster.holdfast.status().needs())
+                .anyMatch(need -> need.subject().equals("client crit"));
     }
 
     @Test

@@ -38,6 +38,7 @@ class RunbooksIT {
     private final Map<String, String> values = new HashMap<>();
     private SmallCluster cluster;
     private RunbookMachines machines;
+    private MailSink relay;
     private Path home;
     private UUID first;
     private TreeDigest firstTree;
@@ -47,6 +48,8 @@ class RunbooksIT {
         cluster = new SmallCluster();
         machines = new RunbookMachines(cluster);
         home = cluster.folder.resolve("cluster");
+        relay = new MailSink();
+        values.put("relay.example.org:25", relay.address());
         values.put("db1", CLIENT);
         values.put("/srv/holdfast", home.toString());
         values.put("/srv/data", cluster.source.toString());
@@ -68,6 +71,7 @@ class RunbooksIT {
     @AfterAll
     void end() throws IOException {
         cluster.close();
+        relay.close();
     }
 
     /** One disk has all of the node: store, log and catalog. A backup fills it, and another program takes the rest. */

@@ -2,6 +2,7 @@ package io.holdfast.chaos.feature;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.ObjectArrays;
 import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.LoopbackPartition;
 import io.holdfast.chaos.kit.ClusterWaits;
@@ -160,7 +161,7 @@ final class SmallCluster implements AutoCloseable {
         Path archive = folder.resolve("template.tar");
         byte[] template = TEMPLATES.get(List.of(addresses));
         if (template == null) {
-            holdfast.init(profile, passphrase, addresses);
+            holdfast.init(profile, passphrase, ObjectArrays.concat(addresses, "--lock=none"));
             sh("tar -cf template.tar cluster");
             TEMPLATES.put(List.of(addresses), Files.readAllBytes(archive));
         } else {

@@ -111,7 +111,8 @@ class UndoIT {
         assertThat(orders("local")).isEqualTo("first");
         cluster.says(0, "undo", idIn(report));
         assertThat(orders("local")).isEqualTo("first,late");
-        assertThat(cluster.holdfast.status().needs()).isEmpty();
+        assertThat(cluster.holdfast.status().needs())
+                .allMatch(need -> need.kind().equals("no-alert"));
         cluster.says(2, "undo", "not-an-id");
         cluster.says(1, "undo", "abcdef");
     }

@@ -57,6 +57,7 @@ final class LiveCluster implements AutoCloseable {
                         home,
                         "--name",
                         "lifecycle",
+                        "--lock=none",
                         "--profile",
                         "p2-small",
                         "--local",

@@ -137,6 +137,7 @@ class CommandTest {
                         cluster.toString(),
                         "--name",
                         "acme",
+                        "--lock=none",
                         "--passphrase-file",
                         passphrase.toString());
         assertThat(init.code()).as(init.err()).isZero();

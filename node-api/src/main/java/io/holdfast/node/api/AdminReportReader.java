@@ -118,11 +118,9 @@ public final class AdminReportReader {
 
     /** Nodes track no RPO for suspended clients and give new ones a grace period. The report rates both by their newest backup. */
     private static Map<UUID, Rpo> rpoByClient(NodeApi api, HistoryView history, Instant now) {
-        Map<String, Duration> policies = new HashMap<>();
+        Map<String, PolicyResource> policies = new HashMap<>();
         for (ResourceView view : api.resources(Resource.Type.POLICY.word())) {
-            PolicyResource.of(view.toResource())
-                    .rpo()
-                    .ifPresent(rpo -> policies.put(view.name(), rpo));
+            policies.put(view.name(), PolicyResource.of(view.toResource()));
         }
         Map<UUID, ClientView.Rpo> tracked = new HashMap<>();
         api.clients().stream()
@@ -131,7 +129,10 @@ public final class AdminReportReader {
         Map<UUID, Rpo> targets = new HashMap<>();
         for (HistoryView.Client client : history.clients()) {
             ClientView.Rpo rpo = tracked.get(client.id());
-            Duration target = policies.get(client.policy());
+            Duration target =
+                    Optional.ofNullable(policies.get(client.policy()))
+                            .flatMap(policy -> policy.rpoOf(client.critical()))
+                            .orElse(null);
             Moment newest = client.newest();
             if (rpo != null) {
                 targets.put(client.id(), new Rpo(rpo.target(), newest != null && rpo.held()));

@@ -20,4 +20,12 @@ public record PendingExpiry(
         long timeMicros,
         long dueMicros,
         String who,
-        String reason) {}
+        String reason) {
+    /** The reason of an expiry that retention has scheduled. */
+    public static final String RETENTION_REASON = "its policy no longer keeps it";
+
+    /** Whether retention has scheduled it, and no operator. */
+    public boolean isFromRetention() {
+        return piece.isPresent() && reason.equals(RETENTION_REASON);
+    }
+}

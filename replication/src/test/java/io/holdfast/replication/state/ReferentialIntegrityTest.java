@@ -49,7 +49,8 @@ class ReferentialIntegrityTest {
                             Optional.empty(),
                             PolicyResource.USUAL_SHRINK,
                             Optional.empty(),
-                            false)
+                            false,
+                            Optional.empty())
                     .toResource(id(2));
     private static final Resource DEVICE =
             new DeviceResource(

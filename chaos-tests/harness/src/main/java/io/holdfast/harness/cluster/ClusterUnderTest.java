@@ -47,7 +47,12 @@ public final class ClusterUnderTest implements AutoCloseable {
         this.profile = spec.layout().profile();
         this.machines = machines;
         this.cli = new CliDriver(new InProcessCli(), _ -> {}, machines.programs().clusterFolder());
-        cli.init(profile.name(), passphrase, profile.hostOptions());
+        // Workloads expire what they have just backed up.
+        cli.init(
+                profile.name(),
+                passphrase,
+                Stream.concat(Stream.of(profile.hostOptions()), Stream.of("--lock=none"))
+                        .toArray(String[]::new));
         this.operatorTls = TlsMaterial.load(OperatorContext.read(cli.contextFile()).identity());
         this.http = TlsIdentity.newHttpClient(operatorTls);
     }

@@ -13,11 +13,14 @@ import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.ClusterPlan;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TextFiles;
+import io.holdfast.standard.TimeSpan;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -117,6 +120,14 @@ public final class InitCommand implements Callable<Integer> {
     private String cron = "";
 
     @Option(
+            names = "--lock",
+            paramLabel = "DURATION",
+            defaultValue = ClusterFolderCreator.DEFAULT_LOCK,
+            description =
+                    "How long nobody can delete a new backup, or none. It can never be shortened. Default: ${DEFAULT-VALUE}.")
+    private String lock = "";
+
+    @Option(
             names = "--operator",
             defaultValue = "operator",
             description = "Name in the operator's certificate. Default: ${DEFAULT-VALUE}.")
@@ -180,6 +191,10 @@ public final class InitCommand implements Callable<Integer> {
                                         ? ClusterPlan.exampleHosts(profile, Site.WITNESS).stream()
                                                 .findFirst()
                                         : Optional.empty());
+        Duration locked =
+                lock.equalsIgnoreCase("none")
+                        ? Duration.ZERO
+                        : PolicyResource.lock(Map.of(PolicyResource.LOCK, lock));
         char[] passphrase = PassphraseReader.read(passphraseFile, true);
         if (passphraseFile != null
                 && TextFiles.encodingWarning("", Files.readAllBytes(passphraseFile)).isPresent()) {
@@ -191,6 +206,7 @@ public final class InitCommand implements Callable<Integer> {
         }
         ClusterFolderCreator init =
                 new ClusterFolderCreator(InstantSource.system(), new SecureRandom());
+        init.lockBackupsFor(locked);
         AccountToken first = init.inviteFirstUser();
         Mbr mbr;
         try (Passphrase secret = new Passphrase(passphrase)) {
@@ -224,6 +240,11 @@ public final class InitCommand implements Callable<Integer> {
             }
         }
         text.append(table);
+        if (locked.isPositive()) {
+            text.append(
+                    "\nEach backup is locked for %s: until then nobody can delete it.\n"
+                            .formatted(TimeSpan.of(locked)));
+        }
         if (!mbr.has(Site.DR)) {
             text.append(
                     "\nWith one site, backups are UNPROTECTED. Later: holdfast site add dr --host HOST\n");

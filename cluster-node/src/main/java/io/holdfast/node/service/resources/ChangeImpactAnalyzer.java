@@ -22,6 +22,7 @@ import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.SourcePattern;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -188,7 +189,9 @@ final class ChangeImpactAnalyzer {
     }
 
     private static boolean isLockedWithoutQuota(StateQueries queries, StateQueries.Client client) {
-        return queries.policy(client).locks()
+        PolicyResource policy = queries.policy(client);
+        // An expiry waits for a week in any case.
+        return (policy.lockUntilExpiry() || policy.lock().compareTo(Duration.ofDays(7)) > 0)
                 && !client.view().isDevice()
                 && !client.view().retired()
                 && ClientUploadQuota.limit(queries, client).isEmpty();

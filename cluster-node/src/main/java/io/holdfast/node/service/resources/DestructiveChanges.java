@@ -199,7 +199,7 @@ public final class DestructiveChanges {
         if (hasShorterRetention(was)) {
             found.add("Backups may end sooner");
         }
-        if (isRaised(old.rpo(), next.rpo())
+        if (isRaised(old.rpoOf(was.view().critical()), next.rpoOf(now.view().critical()))
                 || runsLessOften(schedule(before, was), schedule(after, now))) {
             found.add("Backed up less often");
         }

@@ -18,6 +18,7 @@ import io.holdfast.node.health.LateBackupHealthChecks;
 import io.holdfast.node.health.MachineHealthChecks;
 import io.holdfast.node.health.PlanHealthChecks;
 import io.holdfast.node.health.PoolHealthChecks;
+import io.holdfast.node.health.ProtectionHealthChecks;
 import io.holdfast.node.health.SpaceHealthChecks;
 import io.holdfast.node.site.PeerMonitor;
 import io.holdfast.node.site.SiteStateMachineDriver;
@@ -142,6 +143,7 @@ public final class HealthCollector {
         facts.addAll(MachineHealthChecks.facts(queries));
         facts.addAll(LateBackupHealthChecks.facts(state));
         facts.addAll(GuestHealthChecks.facts(queries));
+        facts.addAll(ProtectionHealthChecks.facts(queries, clock.instant()));
         Supplier<Set<String>> devices = Suppliers.memoize(() -> deviceSubjects(queries));
         raised.forEach(a ->
                 facts.add(

@@ -12,6 +12,7 @@ import io.holdfast.node.api.RpoAtRisk;
 import io.holdfast.node.api.SitesView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.health.MachineHealthChecks;
+import io.holdfast.node.health.ProtectionHealthChecks;
 import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.JobDrainPlanner;
 import io.holdfast.node.jobs.WaitReason;
@@ -496,6 +497,7 @@ public final class StatusService {
         notes.addAll(PoolGridStatus.notes(PoolQueries.all(state), stores));
         notes.addAll(JobDrainPlanner.statusLines(StateQueries.of(state)));
         MachineHealthChecks.takeoverNote(StateQueries.of(state)).ifPresent(notes::add);
+        notes.addAll(ProtectionHealthChecks.notes(StateQueries.of(state)));
         return notes;
     }
 

@@ -68,6 +68,11 @@ public final class ClusterFolderCreator {
 
     public static final Duration FIRST_USER_LINK_TTL = Duration.ofHours(24);
 
+    /** As long as an operator's expiry waits anyway, so that it keeps no space from being freed. */
+    public static final String DEFAULT_LOCK = "P7D";
+
+    private static final Duration DEFAULT_CRITICAL_RPO = Duration.ofHours(4);
+    private static final String DEFAULT_REHEARSAL_CRON = "0 4 * * 0";
     private static final Duration AUTHORITY_VALIDITY = Duration.ofDays(10 * 365);
     private static final Duration DEFAULT_RETENTION = Duration.ofDays(35);
     private static final String DEFAULT_DEVICE_LOCATION = "/mtree/backup";
@@ -75,6 +80,7 @@ public final class ClusterFolderCreator {
     private final InstantSource clock;
     private final SecureRandom random;
     private Optional<AccountToken> firstUserToken = Optional.empty();
+    private Duration lock = Duration.ZERO;
 
     public ClusterFolderCreator(InstantSource clock, SecureRandom random) {
         this.clock = clock;
@@ -85,6 +91,11 @@ public final class ClusterFolderCreator {
     public AccountToken inviteFirstUser() {
         firstUserToken = Optional.of(new AccountToken(newId(), SealingKey.random(random)));
         return firstUserToken.get();
+    }
+
+    /** Gives the built-in policy a retention lock. */
+    public void lockBackupsFor(Duration lock) {
+        this.lock = lock;
     }
 
     /** The name of the first user, which must not be the first operator's. */
@@ -264,10 +275,26 @@ public final class ClusterFolderCreator {
                                 "incremental")
                         .toResource(newId()));
         resources.add(
+                new ScheduleResource(
+                                "weekly-rehearsal",
+                                CronSchedule.parse(DEFAULT_REHEARSAL_CRON),
+                                ZoneOffset.UTC,
+                                ScheduleResource.REHEARSAL)
+                        .toResource(newId()));
+        resources.add(
                 new PolicyResource(
                                 "keep-35-days",
                                 Retention.of(DEFAULT_RETENTION),
-                                PolicyResource.GreenAt.DR_DATA)
+                                Optional.empty(),
+                                false,
+                                PolicyResource.GreenAt.DR_DATA,
+                                lock,
+                                Optional.empty(),
+                                Optional.empty(),
+                                PolicyResource.USUAL_SHRINK,
+                                Optional.empty(),
+                                false,
+                                Optional.of(DEFAULT_CRITICAL_RPO))
                         .toResource(newId()));
         resources.add(
                 new GroupResource(DEFAULT_GROUP, "nightly", "keep-35-days", "backup-media")

@@ -13,6 +13,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.PlanResource;
+import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFields;
@@ -67,7 +68,7 @@ public enum EditableResourceType {
                     "greenAt",
                     "LEVEL",
                     "When a backup is green. local: it is complete at the active site. dr-log: the other"
-                            + " site has its metadata, too. dr-data: it can be restored there. Default: local."),
+                            + " site has its metadata, too. dr-data: it can be restored there. Default: dr-data."),
             optional(
                     "lock",
                     "DURATION",
@@ -78,6 +79,10 @@ public enum EditableResourceType {
                     "rpo",
                     "TIME",
                     "Recovery point objective, as in 3h: clients are backed up as often as needed to meet it, in addition to their schedule."),
+            optional(
+                    "criticalRpo",
+                    "TIME",
+                    "The same for critical clients alone, if the policy has no RPO."),
             optional(
                     "rto",
                     "TIME",
@@ -500,7 +505,7 @@ public enum EditableResourceType {
                 info.computeIfPresent("address", (_, address) -> withAgentPort(address));
                 info.computeIfPresent("drAddress", (_, address) -> withAgentPort(address));
             }
-            case POLICY -> info.putIfAbsent("greenAt", "local");
+            case POLICY -> info.putIfAbsent("greenAt", PolicyResource.GreenAt.DR_DATA.word());
             case REPLICATION -> {
                 String remote = info.remove("remote");
                 if (remote == null) {

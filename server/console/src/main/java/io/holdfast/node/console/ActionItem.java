@@ -80,6 +80,10 @@ public record ActionItem(String text, String button, String page) {
                     "storage-lost",
                     "record-not-copied" ->
                     new ActionItem(text, "See the storage", "/storage");
+            case "no-alert" -> new ActionItem(text, "Add an alert", "/alerts");
+            case "rehearsal-due", "rehearsal-failed" ->
+                    new ActionItem(text, "See the rehearsals", "/dr");
+            case "mass-expiry" -> new ActionItem(text, "See what goes", "/storage");
             case "row-set-aside" -> new ActionItem(text, "See the catalogs", "/catalogs");
             case "clock", "console", "flood", "unreachable", "no-answer", "site-leaves" ->
                     new ActionItem(text, "See the nodes", "/cluster");

@@ -300,7 +300,7 @@ public final class RetentionService {
         ClusterState state = stateStore.state();
         Map<String, List<StateCommand.Expiring>> pieces = new TreeMap<>();
         for (PendingExpiry pending : state.pendingExpiries()) {
-            if (UndeletePeriod.isFromRetention(pending)
+            if (pending.isFromRetention()
                     || Math.max(
                                     pending.dueMicros(),
                                     PostRecoveryExpiryPause.endMicros(state, undeleteDelay))

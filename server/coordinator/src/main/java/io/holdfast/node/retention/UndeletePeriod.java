@@ -18,15 +18,9 @@ import java.util.UUID;
  */
 record UndeletePeriod(RaftClusterStateStore stateStore, Duration period) {
     private static final String EXPIRY_ACTOR = "retention";
-    private static final String EXPIRY_REASON = "its policy no longer keeps it";
 
     /** Leaves capacity for operators' pending expiries. Beyond this limit, backups expire without notice. */
     private static final int MAX_PENDING_EXPIRIES = ClusterState.MAX_PENDING_EXPIRIES / 2;
-
-    /** Whether a pending expiry was created by retention rather than by an operator. */
-    static boolean isFromRetention(PendingExpiry pending) {
-        return pending.piece().isPresent() && pending.reason().equals(EXPIRY_REASON);
-    }
 
     /** Records a pending expiry for each backup that has none, and returns the backups to expire now. */
     List<StateCommand.Expiring> scheduleExpiries(
@@ -54,7 +48,7 @@ record UndeletePeriod(RaftClusterStateStore stateStore, Duration period) {
                             Optional.empty(),
                             nowMicros + Micros.of(period),
                             EXPIRY_ACTOR,
-                            EXPIRY_REASON));
+                            PendingExpiry.RETENTION_REASON));
         }
         return due;
     }
@@ -84,7 +78,7 @@ record UndeletePeriod(RaftClusterStateStore stateStore, Duration period) {
         ClusterState state = stateStore.state();
         return ids.stream()
                 .filter(id ->
-                        state.pendingExpiry(id).filter(UndeletePeriod::isFromRetention).isPresent())
+                        state.pendingExpiry(id).filter(PendingExpiry::isFromRetention).isPresent())
                 .distinct()
                 .toList();
     }

@@ -53,7 +53,8 @@ class RpoComplianceTest {
                                         Optional.empty(),
                                         PolicyResource.USUAL_SHRINK,
                                         Optional.empty(),
-                                        false)
+                                        false,
+                                        Optional.empty())
                                 .toResource(new UUID(0x70, 1)));
     }
 
@@ -75,6 +76,16 @@ class RpoComplianceTest {
     @Test
     void withoutAnRpoThereIsNoResult() {
         assertThat(RpoCompliance.byClient(TestCluster.create().lookup(), cluster.now())).isEmpty();
+    }
+
+    @Test
+    void aCriticalRpoIsForCriticalClientsAlone() {
+        cluster = TestCluster.create().set(new UUID(0x70, 1), Map.of("criticalRpo", "4h"));
+        cluster.complete(backup(1, Duration.ofMinutes(1)));
+        assertThat(RpoCompliance.byClient(cluster.lookup(), cluster.now()))
+                .containsOnlyKeys(TestCluster.CRIT);
+        assertThat(Duration.of(point().dueMicros() - point().lastGoodMicros(), ChronoUnit.MICROS))
+                .isBetween(Duration.ofHours(3), Duration.ofHours(4));
     }
 
     @Test

@@ -124,7 +124,7 @@ public final class JobScheduler {
         StateQueries queries = StateQueries.of(clusterState.get());
         for (VersionedResource resource : queries.state().resources(Resource.Type.SCHEDULE)) {
             ScheduleResource schedule = ScheduleResource.of(resource.resource());
-            if (schedule.isOfRehearsals()) {
+            if (schedule.isOfRehearsals() && !queries.state().hasOneSite()) {
                 UUID id = resource.resource().id();
                 firstStart(schedule, since, now).ifPresent(at -> startRehearsal(queries, id, at));
             }

@@ -47,7 +47,7 @@ public record RpoCompliance(
     private static final Duration INITIAL_RETRY_DELAY = Duration.ofMinutes(5);
     private static final Duration MAX_RETRY_DELAY = Duration.ofHours(6);
 
-    /** Returns the compliance of each client whose policy has an RPO. */
+    /** Returns the compliance of each client that has an RPO. */
     public static Map<UUID, RpoCompliance> byClient(StateQueries queries, long nowMicros) {
         Set<UUID> running =
                 queries.state().openJobs().stream()
@@ -142,7 +142,7 @@ public record RpoCompliance(
         try {
             return queries.noBackupReason(client, queries.activeSite()).isPresent()
                     ? Optional.empty()
-                    : Optional.of(queries.policy(client)).flatMap(PolicyResource::rpo);
+                    : queries.policy(client).rpoOf(client.view().critical());
         } catch (ApiException e) {
             return Optional.empty(); // its group or policy is gone, which is reported elsewhere
         }
@@ -170,8 +170,9 @@ public record RpoCompliance(
         long green = history.newestGreen.map(JobRecord::openedMicros).orElse(added);
         // Start early by 2.5 backup durations plus a tenth of the target, because jobs may have to
         // queue.
+        // A new critical client is not hurried: its machine may still be being set up.
         long due =
-                good.isEmpty()
+                good.isEmpty() && queries.policy(client).rpo().isPresent()
                         ? since + micros(FIRST_BACKUP_DELAY)
                         : since + Math.max(0, target - durationMicros * 5 / 2 - target / 10);
         List<JobRecord> failed = history.failedBackups;

@@ -426,7 +426,8 @@ class JobPlannerTest {
                                 Optional.empty(),
                                 PolicyResource.USUAL_SHRINK,
                                 Optional.empty(),
-                                false)
+                                false,
+                                Optional.empty())
                         .toResource(new UUID(0x70, 1)));
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);
         assertThat(JobPlanner.catalogRow(cluster.lookup(), job, 0, Map.of()).expiryMicros())

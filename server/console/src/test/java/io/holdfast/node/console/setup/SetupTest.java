@@ -162,7 +162,7 @@ class SetupTest {
                         new PolicySummaries.Policy(
                                 "gold",
                                 "at least every 3 h",
-                                "at the active site",
+                                "at both sites",
                                 "30 days, monthly 12",
                                 1,
                                 new PolicySummaries.Verdict("good", "yes", "slowest: 12 min")));
