@@ -36,6 +36,8 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One catalog database: the pieces, the outbox of what was first recorded here, and the cursors of
@@ -58,6 +60,7 @@ public final class CatalogDatabase implements AutoCloseable {
     /** The maximum number of entries in a batch, or rows in a page. */
     public static final int MAX_BATCH = 1000;
 
+    private static final Logger LOG = LoggerFactory.getLogger(CatalogDatabase.class);
     private static final int REBUILD_BATCH_SIZE = 500;
     private static final int MAX_SWEPT_ENTRIES = 20_000;
     private static final long NO_EPOCH = -1;
@@ -71,7 +74,8 @@ public final class CatalogDatabase implements AutoCloseable {
     private final SynchronousTransactionManager<Connection> transactions;
     private final CatalogTables tables;
     private final PieceCountCache pieceCounts;
-    private final UUID databaseId;
+    private volatile UUID databaseId;
+    private volatile Optional<HighWaterMark> mark = Optional.empty();
     private final AtomicLong durableSeq = new AtomicLong();
 
     /** Shared by transactions, and held exclusively while closing. */
@@ -159,6 +163,31 @@ public final class CatalogDatabase implements AutoCloseable {
      */
     public void onBroken(Consumer<String> listener) {
         brokenListener = listener;
+    }
+
+    /**
+     * Keeps a {@link HighWaterMark} in a file; call this before the database is served. One that has gone back becomes a new
+     * database, since it would use sequence numbers again that the other site has passed. The two then copy all their rows.
+     */
+    public void guardAgainstRollback(Path file) {
+        HighWaterMark found = new HighWaterMark(file);
+        databaseId =
+                transactions.executeWrite(_ -> {
+                    if (!found.isAheadOf(
+                            tables.fence().findById(EpochFenceEntity.ID).orElseThrow())) {
+                        return databaseId;
+                    }
+                    LOG.warn(
+                            "Catalog database {} has lost its newest rows. They are copied from the other site; without one, see: holdfast catalog rebuild --help",
+                            databaseId);
+                    UUID next = UUID.randomUUID();
+                    tables.fence().rename(next.toString());
+                    tables.cursors().deleteAll();
+                    tables.deferred().deleteAll();
+                    return next;
+                });
+        found.raise(databaseId, durableSeq.get());
+        mark = Optional.of(found);
     }
 
     /** Returns the id that was generated with this database, and by which others know it as an origin. */
@@ -543,6 +572,7 @@ public final class CatalogDatabase implements AutoCloseable {
 
     private <T> T write(Epoch epoch, Work<T> work) throws CatalogException {
         CatalogChangeApplier transaction = new CatalogChangeApplier(tables, databaseId);
+        long committedBefore = durableSeq.get();
         T result;
         try {
             result =
@@ -551,6 +581,11 @@ public final class CatalogDatabase implements AutoCloseable {
                             status -> {
                                 try {
                                     transaction.begin(epoch);
+                                    if (transaction.lastSeq() < committedBefore) {
+                                        String why = "its database has lost committed rows";
+                                        brokenListener.accept(why);
+                                        throw new IllegalStateException(why);
+                                    }
                                     hooks.step().accept("locked");
                                     T done = work.run(transaction);
                                     transaction.end();
@@ -579,6 +614,7 @@ public final class CatalogDatabase implements AutoCloseable {
         }
         hooks.step().accept("committed");
         durableSeq.accumulateAndGet(transaction.lastSeq(), Math::max);
+        mark.ifPresent(file -> file.raise(databaseId, transaction.lastSeq()));
         return result;
     }
 

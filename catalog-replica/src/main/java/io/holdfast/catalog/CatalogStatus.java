@@ -9,7 +9,7 @@ import java.util.UUID;
 /**
  * The identity and replication progress of a catalog database.
  *
- * @param database its incarnation: made with the database, never changed, never shared
+ * @param database its incarnation: made with the database, changed only when that has lost rows, never shared
  * @param firstSeq oldest outbox entry that is still there; {@code lastSeq + 1} for none
  * @param lastSeq newest durable outbox entry; 0 for none
  * @param maxEpoch highest epoch accepted by a write; empty before the first

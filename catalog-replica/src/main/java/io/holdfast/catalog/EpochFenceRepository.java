@@ -19,4 +19,8 @@ interface EpochFenceRepository extends CrudRepository<EpochFenceEntity, Integer>
     /** Sets the outbox's last sequence number. */
     @Query("UPDATE fence SET last_seq = :lastSeq WHERE id = 1")
     void lastSeq(long lastSeq);
+
+    /** Gives the database another identity. */
+    @Query("UPDATE fence SET database_id = :databaseId WHERE id = 1")
+    void rename(String databaseId);
 }

@@ -12,7 +12,9 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.sql.DriverManager;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
@@ -33,6 +35,58 @@ final class SqliteCatalogTest extends CatalogContractTest {
     CatalogDatabaseConfig config(int number) throws IOException {
         return CatalogDatabaseConfig.embedded(
                 Files.createDirectories(folder.resolve("catalog-" + number)));
+    }
+
+    private CatalogDatabase guarded() throws IOException {
+        CatalogDatabase open = CatalogDatabase.open(config(11));
+        open.guardAgainstRollback(folder.resolve("mark"));
+        return open;
+    }
+
+    @Test
+    void aDatabaseThatHasGoneBackIsANewOneToTheOtherSite() throws Exception {
+        Path file = folder.resolve("catalog-11/catalog.db");
+        UUID original;
+        try (CatalogDatabase open = guarded()) {
+            original = open.incarnation();
+            var _ = open.record(FIRST, row(1));
+            var _ = open.apply(FIRST, SampleRows.ORIGIN, SampleRows.entries(1, 1), _ -> true);
+        }
+        byte[] dump = Files.readAllBytes(file);
+        try (CatalogDatabase open = guarded()) {
+            assertThat(open.incarnation()).isEqualTo(original);
+            assertThat(open.status().applied()).isNotEmpty();
+            var _ = open.record(FIRST, row(2));
+        }
+
+        Files.write(file, dump);
+
+        UUID renewed;
+        try (CatalogDatabase open = guarded()) {
+            renewed = open.incarnation();
+            assertThat(renewed).isNotEqualTo(original);
+            assertThat(open.status().applied()).isEmpty();
+            assertThat(open.get(piece(1))).isPresent();
+        }
+        try (CatalogDatabase open = guarded()) {
+            assertThat(open.incarnation()).isEqualTo(renewed);
+        }
+    }
+
+    @Test
+    void aDatabaseThatGoesBackWhileOpenTakesNoWrite() throws Exception {
+        CompletableFuture<String> broken = new CompletableFuture<>();
+        try (CatalogDatabase open = guarded()) {
+            open.onBroken(broken::complete);
+            var _ = open.record(FIRST, row(1));
+            try (var other = DriverManager.getConnection(config(11).jdbcUrl());
+                    var statement = other.createStatement()) {
+                statement.execute("UPDATE fence SET last_seq = 0");
+            }
+            assertThatThrownBy(() -> open.record(FIRST, row(2)))
+                    .isInstanceOf(CatalogException.Unavailable.class);
+            assertThat(broken).isCompleted();
+        }
     }
 
     @Test

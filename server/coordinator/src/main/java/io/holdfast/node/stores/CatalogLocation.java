@@ -28,7 +28,9 @@ public final class CatalogLocation {
     public static CatalogDatabase open(NodeConfig node) throws IOException {
         CatalogDatabaseConfig database = databaseConfig(node);
         try {
-            return CatalogDatabase.open(database);
+            CatalogDatabase open = CatalogDatabase.open(database);
+            open.guardAgainstRollback(node.data().resolve("catalog.mark"));
+            return open;
         } catch (IOException cause) {
             throw node.catalog().flatMap(NodeConfig.Catalog::mariaDb).isPresent()
                     ? cause
