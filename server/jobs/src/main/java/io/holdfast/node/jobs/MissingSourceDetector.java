@@ -86,6 +86,9 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
                 checkSource(state, job, sources.get(i), outcome.getSourceFiles(i), resetsBaseline)
                         .ifPresent(findings::add);
             }
+            if (findings.isEmpty() && !resetsBaseline && sources.size() > 1) {
+                checkBytesOfAll(state, job, outcome).ifPresent(findings::add);
+            }
         }
         expectedMountPoints(state, job).stream()
                 .filter(outcome.getUnmountedList()::contains)
@@ -135,6 +138,24 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
         return hadBytes >= MIN_SOURCE_BYTES && bytes < hadBytes / 10
                 ? Optional.of(new MissingSourceDetector(source, Kind.BYTES, hadBytes, bytes))
                 : Optional.empty();
+    }
+
+    /** An agent counts the bytes of several sources only together. */
+    private static Optional<MissingSourceDetector> checkBytesOfAll(
+            ClusterState state, JobRecord job, Outcome outcome) {
+        return earlierBackups(state, job.client())
+                .filter(before ->
+                        sources(before).equals(sources(job))
+                                && JobRecord.hasAllSources(before.row().orElseThrow()))
+                .findFirst()
+                .map(before -> before.totals().sourceBytes())
+                .filter(had -> had >= MIN_SOURCE_BYTES && outcome.getSourceBytes() < had / 10)
+                .map(had ->
+                        new MissingSourceDetector(
+                                Source.place(JobPlanner.input(job)),
+                                Kind.BYTES,
+                                had,
+                                outcome.getSourceBytes()));
     }
 
     /** @param reportedCount files, or bytes for a named source; negative if the source is missing or empty */

@@ -224,6 +224,31 @@ class MissingSourceDetectorTest {
     }
 
     @Test
+    void severalSourcesAreMeasuredByTheirBytesToo() {
+        JobRecord first = ofBoth(1, "incremental");
+        cluster.apply(
+                new StateCommand.JobEnded(
+                        first.id(),
+                        JobState.COMPLETE,
+                        Optional.of(
+                                JobPlanner.catalogRow(cluster.lookup(), first, 1L << 30, Map.of())),
+                        Optional.of(ChunkId.of(new byte[32])),
+                        new JobTotals(70, 0, 1L << 30, 0, 0, 0, 0),
+                        "",
+                        Optional.empty()));
+        JobRecord next = ofBoth(2, "incremental");
+        Outcome.Builder now = outcome(50L, 20L).toBuilder();
+        assertThat(
+                        MissingSourceDetector.detect(
+                                cluster.state(), next, now.setSourceBytes(1L << 29).build()))
+                .isEmpty();
+        assertThat(
+                        MissingSourceDetector.detect(
+                                cluster.state(), next, now.setSourceBytes(5_000).build()))
+                .containsExactly(new MissingSourceDetector("/srv", Kind.BYTES, 1L << 30, 5_000));
+    }
+
+    @Test
     void eachOfSeveralSourcesIsMeasuredByItself() {
         assertThat(end(ofBoth(1, "incremental"), 1000L, 20L).isGoodBackup()).isTrue();
         JobRecord next = ofBoth(2, "incremental");
