@@ -84,6 +84,9 @@ public record ActionItem(String text, String button, String page) {
             case "rehearsal-due", "rehearsal-failed" ->
                     new ActionItem(text, "See the rehearsals", "/dr");
             case "mass-expiry" -> new ActionItem(text, "See what goes", "/storage");
+            case "group-incomplete" -> new ActionItem(text, "See the jobs", "/jobs");
+            case "address-chain" -> new ActionItem(text, "See the addresses", "/replication");
+            case "alarm", "audit-not-kept" -> new ActionItem(text, "See the audit log", "/audit");
             case "row-set-aside" -> new ActionItem(text, "See the catalogs", "/catalogs");
             case "clock", "console", "flood", "unreachable", "no-answer", "site-leaves" ->
                     new ActionItem(text, "See the nodes", "/cluster");

@@ -14,17 +14,21 @@ import io.holdfast.node.api.Outcomes;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Letters;
+import io.holdfast.standard.Micros;
+import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.WalSource;
 import io.holdfast.web.model.DailyStatusChart;
 import io.holdfast.web.model.JobLabels;
 import io.holdfast.web.page.PageFormat;
 import io.holdfast.web.page.PageLinks;
+import java.time.Duration;
 import java.time.LocalDate;
 import java.util.List;
 import java.util.Objects;
@@ -38,6 +42,7 @@ import java.util.stream.Stream;
  *
  * @param plan the client's next backup, and whether it meets its objectives
  * @param backups newest first; one more than is shown, if there are more
+ * @param keptFor how long its policy keeps every backup; empty if only counts decide, or the user may not see it
  * @param jobs the client's newest jobs
  */
 public record ClientPage(
@@ -47,6 +52,7 @@ public record ClientPage(
         ClientView plan,
         AnswerOrError<CatalogApi.PieceList> backups,
         AnswerOrError<List<HoldView>> holds,
+        Optional<Duration> keptFor,
         List<JobSearchApi.Row> jobs) {
     private static final int FIRST_PAGE_BACKUPS = 8;
     private static final int MAX_JOBS = 5;
@@ -83,12 +89,23 @@ public record ClientPage(
                         .orElseThrow(notFound),
                 AnswerOrError.of(() -> api.listPieces(older)),
                 AnswerOrError.of(api::holds),
+                keptFor(api, history.clients().getFirst().policy()),
                 api
                         .searchJobs(new JobSearchApi.Search(null, name, null, null, 0, null, 0))
                         .rows()
                         .stream()
                         .limit(MAX_JOBS)
                         .toList());
+    }
+
+    private static Optional<Duration> keptFor(NodeApi api, String policy) {
+        return Objects.requireNonNullElse(
+                        AnswerOrError.of(() -> api.resources(Resource.Type.POLICY.word())).value(),
+                        List.<ResourceView>of())
+                .stream()
+                .filter(view -> view.name().equals(policy))
+                .findFirst()
+                .flatMap(view -> PolicyResource.of(view.toResource()).retention().keepFor());
     }
 
     private static int requestedDays(ListFilters filters) {
@@ -203,7 +220,17 @@ public record ClientPage(
                 .orElse(
                         expiry != null
                                 ? PageFormat.date(expiry)
-                                : backup.byPolicy() ? "by its policy" : "forever");
+                                : backup.byPolicy()
+                                        ? keptFor.map(time ->
+                                                        "at least "
+                                                                + PageFormat.date(
+                                                                        Moment.of(
+                                                                                backup.backupTime()
+                                                                                                .micros()
+                                                                                        + Micros.of(
+                                                                                                time))))
+                                                .orElse("by its policy")
+                                        : "forever");
     }
 
     /** The beginning of each day, in epoch seconds. */
