@@ -1,5 +1,6 @@
 package io.holdfast.catalog;
 
+import io.holdfast.common.MariaDbUrls;
 import io.micronaut.context.ApplicationContext;
 import io.micronaut.core.type.Argument;
 import io.micronaut.data.connection.jdbc.advice.DelegatingDataSource;
@@ -82,7 +83,7 @@ final class CatalogBeanContext {
     }
 
     private static String url(CatalogDatabaseConfig config, String settings) {
-        String url = config.jdbcUrl();
+        String url = MariaDbUrls.withoutTlsOnLoopback(config.jdbcUrl());
         if (config.isMariaDb()) {
             return url
                     + (url.indexOf('?') < 0 ? "?" : "&")

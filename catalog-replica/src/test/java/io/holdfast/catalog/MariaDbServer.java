@@ -132,7 +132,8 @@ final class MariaDbServer implements AutoCloseable {
     }
 
     private Connection connect() throws SQLException {
-        return DriverManager.getConnection("jdbc:mariadb://127.0.0.1:" + port + "/", "root", "");
+        return DriverManager.getConnection(
+                "jdbc:mariadb://127.0.0.1:" + port + "/?sslMode=disable", "root", "");
     }
 
     /** A database of this server, made when it is not there. */

@@ -2,6 +2,7 @@ package io.holdfast.portal.ledger;
 
 import com.google.common.base.Throwables;
 import io.holdfast.common.InputFiles;
+import io.holdfast.common.MariaDbUrls;
 import io.holdfast.common.config.PortalConfig;
 import io.holdfast.node.api.FeedApi;
 import io.holdfast.standard.TextFiles;
@@ -67,7 +68,7 @@ public final class JobStatsStore implements AutoCloseable {
         try {
             return open(
                     "mariadb",
-                    server.url(),
+                    MariaDbUrls.withoutTlsOnLoopback(server.url()),
                     server.user(),
                     TextFiles.firstLine(InputFiles.read(server.passwordFile())));
         } catch (FileSystemException e) {
