@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RestoreJob {
     private static final int OWNER_ONLY_MODE = 0700;
+    private static final int STICKY_BIT = 01000;
 
     /** Twice the depth that fits in PATH_MAX; only a crafted piece is deeper. */
     static final int MAX_DEPTH = 4096;
@@ -178,6 +179,7 @@ public final class RestoreJob {
                                 .formatted(spec.pieceHeader(), found, spec.piece()));
             }
             RestoreRoot start = RestoreRoot.of(piece, spec);
+            OriginalParents parents = new OriginalParents(piece, start, spec.target());
             int fd = openTarget();
             try (TargetSync sync =
                     syncOptions == null
@@ -188,8 +190,12 @@ public final class RestoreJob {
                     monitor.info(spec.target(), symlinkTrace.symlinkNotice());
                 }
                 EmptyTargetCheck.check(fd, spec, piece, start);
-                boolean keepPrivate =
-                        symlinkTrace.isNew() && CopyExposure.isExposed(piece, start, spec.target());
+                parents.restoreMissing(
+                        new AttributeWriter(
+                                monitor,
+                                new OwnerMapper(spec.numericOwners(), monitor),
+                                spec.unprivileged()));
+                boolean keepPrivate = parents.protectMoreThanTargets() && isForThisRestoreAlone(fd);
                 if (keepPrivate) {
                     Posix.fchmod(fd, OWNER_ONLY_MODE, spec.target());
                     monitor.info(
@@ -245,6 +251,13 @@ public final class RestoreJob {
                                 sync.replaced() + (sync.replaced() == 1 ? " file" : " files"),
                                 sync.renamed() == 0 ? "" : ", renamed " + sync.renamed(),
                                 sync.removed());
+    }
+
+    /** An empty folder was made for it, unless it is shared as {@code /tmp} is. */
+    private boolean isForThisRestoreAlone(int target) throws IOException {
+        return symlinkTrace.isNew()
+                || (Posix.isEmpty(target, spec.target())
+                        && (Posix.fstat(target, spec.target()).mode() & STICKY_BIT) == 0);
     }
 
     private int openTarget() throws IOException {

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -225,6 +226,14 @@ class SourcesTest {
                     .as(from)
                     .isEqualTo(from.equals("etc") ? "rwxr-xr-x" : "rwx------");
         }
+
+        Path prepared = Files.createDirectory(dir.resolve("prepared"));
+        jobs.restore(backup.pieceHeader(), prepared, "home/ada", List.of());
+        jobs.restore(backup.pieceHeader(), source.resolve("home/ada"), "home/ada", List.of());
+        assertThat(Stream.of(prepared, source.resolve("home"), source.resolve("home/ada")))
+                .extracting(
+                        path -> PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
+                .containsExactly("rwx------", "rwxr-x---", "rwxr-xr-x");
     }
 
     @Test
