@@ -293,6 +293,9 @@ class ConsoleTasksIT extends ConsoleFixture {
         browser.await(browser.control("Skip it"));
         browser.look("plan-stopped");
         browser.press("Skip it");
+        browser.await(browser.page.getByText("A skip needs your confirmation"));
+        browser.field("If it is skipped").check();
+        browser.press("Skip it");
         browser.await(browser.page.getByText("complete with warnings"));
         browser.open("/plans");
         browser.look("plans-at-dr");

@@ -7,6 +7,7 @@ import io.micronaut.core.annotation.Order;
 import io.micronaut.core.convert.ArgumentConversionContext;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
+import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
 import io.micronaut.http.annotation.Body;
 import io.micronaut.http.annotation.RequestFilter;
@@ -91,6 +92,13 @@ public abstract class AuthFilter<E extends WebExchange> {
     @Order(0)
     public void addSecurityHeaders(HttpRequest<?> request, MutableHttpResponse<?> response) {
         exchange(request, exchangeType).ifPresent(this::finish);
+        exchange(request, exchangeType)
+                .filter(page -> page.isSignedIn() && page.isReadOnly() && !page.isRefresh())
+                .filter(_ ->
+                        response.getContentType()
+                                .filter(MediaType.TEXT_HTML_TYPE::matches)
+                                .isPresent())
+                .ifPresent(page -> repeatedForms.onPageSent(page.csrfToken()));
         request.getAttribute(FORM_ATTRIBUTE, RepeatedForms.Submission.class)
                 .ifPresent(form -> repeatedForms.end(form, response));
         WebExchange.addSecurityHeaders(response);

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Makes a form that is sent twice, as by a double click, act once: the repeat gets the first one's answer. Only a session's
- * latest form counts, while it runs and shortly after. Thread-safe.
+ * latest form counts, and only until the browser has got a new page. Thread-safe.
  */
 final class RepeatedForms {
     private static final Duration REPEAT_WINDOW = Duration.ofSeconds(3);
@@ -26,10 +26,14 @@ final class RepeatedForms {
     /** Bounds the memory and the wait for a request whose answer never passes the filter. */
     private static final Duration MAX_RUNNING = Duration.ofMinutes(1);
 
+    /** A second click may be on its way while the next page is. */
+    private static final Duration DOUBLE_CLICK = Duration.ofMillis(400);
+
     private static final int MAX_SESSIONS = 1_000;
 
     private final Cache<String, Submission> running = bySession(MAX_RUNNING);
     private final Cache<String, Submission> answered = bySession(REPEAT_WINDOW);
+    private final Cache<String, Submission> justSent = bySession(DOUBLE_CLICK);
 
     /** @param answer empty if the form may be sent again, because it was refused or was a download */
     record Submission(String session, HashCode form, CompletableFuture<Optional<Answer>> answer) {
@@ -90,12 +94,19 @@ final class RepeatedForms {
         Optional<Submission> first =
                 Optional.ofNullable(running.getIfPresent(next.session()))
                         .or(() -> Optional.ofNullable(answered.getIfPresent(next.session())))
+                        .or(() -> Optional.ofNullable(justSent.getIfPresent(next.session())))
                         .filter(latest -> latest.form().equals(next.form()));
         if (first.isEmpty()) {
             answered.invalidate(next.session());
             running.put(next.session(), next);
+            justSent.put(next.session(), next);
         }
         return first;
+    }
+
+    /** A form of a page that was loaded since is meant anew. */
+    void onPageSent(String session) {
+        answered.invalidate(session);
     }
 
     /** Records the answer to a form. */

@@ -120,8 +120,8 @@ class PlanPageController {
                     request,
                     id,
                     ApiException.refused(
-                            "Nothing was skipped, because that would give up data.",
-                            "Retry, or tick that you accept the loss."));
+                            "A skip needs your confirmation.",
+                            "Retry, or tick that you accept what it means."));
         }
         try {
             var _ =
