@@ -11,6 +11,7 @@ import io.holdfast.node.init.AccountToken;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.ClusterPlan;
+import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.PolicyResource;
@@ -153,6 +154,18 @@ public final class InitCommand implements Callable<Integer> {
         }
     }
 
+    private Duration parseLock() {
+        try {
+            return lock.equalsIgnoreCase("none")
+                    ? Duration.ZERO
+                    : PolicyResource.lock(Map.of(PolicyResource.LOCK, lock));
+        } catch (FormatException _) {
+            throw CliException.usage(
+                    "'" + lock + "' is not a lock.",
+                    "Give a duration such as P30D, at most P3660D; or none.");
+        }
+    }
+
     @Override
     public Integer call() throws Exception {
         boolean example = local.isEmpty();
@@ -191,10 +204,7 @@ public final class InitCommand implements Callable<Integer> {
                                         ? ClusterPlan.exampleHosts(profile, Site.WITNESS).stream()
                                                 .findFirst()
                                         : Optional.empty());
-        Duration locked =
-                lock.equalsIgnoreCase("none")
-                        ? Duration.ZERO
-                        : PolicyResource.lock(Map.of(PolicyResource.LOCK, lock));
+        Duration locked = parseLock();
         char[] passphrase = PassphraseReader.read(passphraseFile, true);
         if (passphraseFile != null
                 && TextFiles.encodingWarning("", Files.readAllBytes(passphraseFile)).isPresent()) {

@@ -178,7 +178,9 @@ public final class StatusCommand extends ApiCommand {
                             Counts.of(status.openJobs(), "job"),
                             Counts.of(status.unprotectedPieces(), "backup")));
             text.append(AckPolicyCommand.formatAckPolicy(status));
-            if (status.link() != null) {
+            if (status.link() != null
+                    && status.members().stream()
+                            .anyMatch(m -> m.reachable() && m.site().equals(status.link().to()))) {
                 text.append(formatLink(status.link()));
             }
         }

@@ -113,6 +113,10 @@ public final class ProtectionDowngradeFinder {
                                         site.word(),
                                         next.retentionAt(site),
                                         old.retentionAt(site)));
+            } else if (site == Site.LOCAL && !next.retention().keepsAllOf(old.retention())) {
+                found.add(
+                        "backups may go sooner under %s than under %s, also those that it has"
+                                .formatted(next.retention(), old.retention()));
             }
         }
         if (next.greenAt().compareTo(old.greenAt()) < 0) {
@@ -122,6 +126,9 @@ public final class ProtectionDowngradeFinder {
         }
         if (!next.locksAllOf(old)) {
             found.add("new backups are no longer locked " + old.lockText());
+        }
+        if (now.view().critical() && old.rpoOf(true).isPresent() && next.rpoOf(true).isEmpty()) {
+            found.add("critical, and no longer with an RPO");
         }
         if (was.view().critical() && !now.view().critical()) {
             found.add("no longer critical");

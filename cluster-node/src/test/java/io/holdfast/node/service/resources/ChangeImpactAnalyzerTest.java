@@ -121,9 +121,11 @@ class ChangeImpactAnalyzerTest {
                 .containsExactly(policy.name() + " until expiry (P35D, monthly 12)");
         assertThat(ChangeImpactAnalyzer.extendedLocks(year, month)).isEmpty();
         assertThat(ProtectionDowngradeFinder.of(year, month))
-                .singleElement()
+                .hasSize(2)
                 .asString()
-                .contains("new backups are no longer locked until expiry (P35D, monthly 12)");
+                .contains(
+                        "may go sooner",
+                        "new backups are no longer locked until expiry (P35D, monthly 12)");
     }
 
     @Test

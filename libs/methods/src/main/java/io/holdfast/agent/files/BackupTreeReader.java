@@ -229,7 +229,10 @@ final class BackupTreeReader implements PieceWriter.Source {
             monitor.info(
                     ROOT_PATH,
                     excludedCount.sum()
-                            + " files and folders were excluded by the client's settings");
+                            + (excludedCount.sum() == 1
+                                    ? " file or folder was"
+                                    : " files and folders were")
+                            + " excluded by the client's settings");
         }
     }
 
@@ -380,7 +383,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             if (listing.hasRunningDatabase() && sources.includes(path) && !view.isFrozen(folder)) {
                 monitor.leaveOut(
                         path,
-                        "is the folder of a database that runs or has crashed, so its copy may not start. Exclude it and add the database as a source, or turn on --snapshot");
+                        "is the folder of a database that runs or has crashed, so its copy may not start. Exclude it and add the database as a source, or use snapshots: holdfast client set CLIENT --snapshot");
             }
             FolderInProgress parent = folder.parent;
             boolean mounted =

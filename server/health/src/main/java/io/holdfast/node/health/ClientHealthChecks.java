@@ -123,7 +123,7 @@ final class ClientHealthChecks {
         return Fact.stated(
                 "incomplete-backup",
                 "client " + client,
-                "The backup of client %s of %s lacks %s that its agent could not read. Grant it access, or exclude them"
+                "The backup of client %s of %s lacks %s that its agent could not read, or found in use by a database. Its job says which, and what to do"
                         .formatted(
                                 client,
                                 formatTime(beganMicros),

@@ -173,7 +173,12 @@ public final class ApiViewFactory {
                 wanted.word(),
                 reached.map(PolicyResource.GreenAt::word).orElse("none"),
                 there
-                        && (!backup || job.row().filter(JobRecord::hasAllSources).isPresent())
+                        && (!backup
+                                || job.row()
+                                        .filter(JobRecord::hasAllSources)
+                                        .filter(row ->
+                                                !row.optional().containsKey(JobRecord.LEFT_OUT_KEY))
+                                        .isPresent())
                         && !BackupFactsReader.hasWarning(queries.state(), job),
                 whole && !there && !job.isExpired() && !expiredAtDr ? wanted.word() : null,
                 otherSiteAway);
