@@ -19,6 +19,9 @@ public final class UnprotectedKeyOption {
     /** After a switchover, replication resumes within this time. */
     private static final int MAX_WAIT_SECONDS = 60;
 
+    /** Just after a switchover, DR may have missed the last poll. */
+    private static final int MAX_SILENT_SECONDS = 10;
+
     @Option(
             names = "--accept-unprotected-key",
             description = "Let agents use their new key before DR has it. " + RISK_WARNING)
@@ -34,7 +37,7 @@ public final class UnprotectedKeyOption {
             boolean answers =
                     status.members().stream()
                             .anyMatch(m -> m.reachable() && m.site().equals(Site.DR.word()));
-            if (!answers || waited == MAX_WAIT_SECONDS) {
+            if (waited >= (answers ? MAX_WAIT_SECONDS : MAX_SILENT_SECONDS)) {
                 throw CliException.refused(
                         "DR %s, and would not get the new keys; nothing was changed. %s"
                                 .formatted(
