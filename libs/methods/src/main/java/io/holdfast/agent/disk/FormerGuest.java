@@ -162,6 +162,7 @@ record FormerGuest(LibvirtHost host, UndoFolder folder, Map<String, String> note
         for (Map.Entry<String, String> entry : files.entrySet()) {
             Path file = fileOf(entry.getKey());
             if (!used.contains(file.toRealPath())
+                    && !used.contains(file.getFileName())
                     && Files.getLastModifiedTime(file).toString().equals(entry.getValue())) {
                 Files.delete(file);
                 monitor.say(

@@ -252,7 +252,13 @@ final class LibvirtHost {
     private List<Path> filesOf(GuestDefinition guest) throws IOException {
         List<Path> files = new ArrayList<>();
         for (GuestDefinition.Disk disk : Iterables.concat(guest.disks(), guest.readOnlyMedia())) {
-            Optional<Path> top = path(disk).filter(Files::exists);
+            Optional<Path> top;
+            try {
+                top = path(disk).filter(Files::exists);
+            } catch (JobFailed poolIsGone) {
+                files.add(Path.of(disk.volume()));
+                continue;
+            }
             if (top.isPresent()) {
                 files.addAll(new QemuImage(top.get(), disk.format()).backingChain(quietMonitor));
             }
@@ -260,7 +266,7 @@ final class LibvirtHost {
         return files;
     }
 
-    /** The real paths of what any guest has, running or not. */
+    /** The real paths of what any guest has, running or not; only the name of a volume whose pool is missing or stopped. */
     Set<Path> filesOfAllGuests() throws IOException {
         List<Path> files = new ArrayList<>(disksInUse().keySet());
         for (String uuid : virsh("list", "--all", "--uuid").lines().map(String::strip).toList()) {
