@@ -17,7 +17,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * A guest that a restore replaces. The restore writes new files, so the former guest is kept as it is: its disks stay where they
@@ -158,11 +157,10 @@ record FormerGuest(LibvirtHost host, UndoFolder folder, Map<String, String> note
         Map<String, String> files =
                 Maps.filterKeys(
                         notes, key -> key.startsWith(FILE_PREFIX) && Files.exists(fileOf(key)));
-        Set<Path> used = files.isEmpty() ? Set.of() : host.filesOfAllGuests();
+
         for (Map.Entry<String, String> entry : files.entrySet()) {
             Path file = fileOf(entry.getKey());
-            if (!used.contains(file.toRealPath())
-                    && !used.contains(file.getFileName())
+            if (!host.isOfAnyGuest(file)
                     && Files.getLastModifiedTime(file).toString().equals(entry.getValue())) {
                 Files.delete(file);
                 monitor.say(

@@ -13,12 +13,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
@@ -266,17 +264,19 @@ final class LibvirtHost {
         return files;
     }
 
-    /** The real paths of what any guest has, running or not; only the name of a volume whose pool is missing or stopped. */
-    Set<Path> filesOfAllGuests() throws IOException {
+    /** Whether any guest has this file, running or not. A volume whose pool is missing or stopped is known by its name alone. */
+    boolean isOfAnyGuest(Path file) throws IOException {
         List<Path> files = new ArrayList<>(disksInUse().keySet());
         for (String uuid : virsh("list", "--all", "--uuid").lines().map(String::strip).toList()) {
             files.addAll(filesOf(new GuestDefinition(virsh("dumpxml", uuid, "--inactive"))));
         }
-        Set<Path> real = new HashSet<>();
-        for (Path file : files) {
-            real.add(Files.exists(file) ? file.toRealPath() : file);
+        for (Path used : files) {
+            if (used.equals(file.getFileName())
+                    || (Files.exists(used) && Files.isSameFile(used, file))) {
+                return true;
+            }
         }
-        return real;
+        return false;
     }
 
     /** A saved guest counts: its memory would be resumed over other disks, and corrupt them. */
