@@ -1,11 +1,13 @@
 package io.holdfast.drill;
 
+import io.holdfast.node.api.Counts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -14,8 +16,27 @@ import java.util.stream.Stream;
  * @param skipped the folders below {@code folder} that are left out
  */
 record DrillSource(Path folder, List<Path> skipped) {
-    static DrillSource ofFolder(Path folder) {
-        return new DrillSource(folder, List.of());
+    /** A folder without the chunk stores and running databases below it, of which a backup of files makes no whole copy. */
+    static DrillSource ofFolder(Path folder) throws IOException {
+        List<Path> skipped = new ArrayList<>();
+        for (Path child : children(folder)) {
+            findUnprotectable(child, skipped);
+        }
+        return new DrillSource(folder, List.copyOf(skipped));
+    }
+
+    private static void findUnprotectable(Path path, List<Path> found) throws IOException {
+        List<Path> children = children(path);
+        Predicate<String> has = name -> children.contains(path.resolve(name));
+        if ((has.test("STORE") && has.test("packs"))
+                || has.test("postmaster.pid")
+                || has.test("ibtmp1")) {
+            found.add(path);
+            return;
+        }
+        for (Path child : children) {
+            findUnprotectable(child, found);
+        }
     }
 
     /** A checkout without its history and its build output, which are many times the size of its sources. */
@@ -59,6 +80,13 @@ record DrillSource(Path folder, List<Path> skipped) {
 
     @Override
     public String toString() {
-        return folder + (skipped.isEmpty() ? "" : " without .git and build output");
+        return folder
+                + (skipped.isEmpty()
+                        ? ""
+                        : " without "
+                                + folder.relativize(skipped.getFirst())
+                                + (skipped.size() == 1
+                                        ? ""
+                                        : " and " + Counts.of(skipped.size() - 1, "more folder")));
     }
 }

@@ -148,8 +148,11 @@ final class DrillWorkspace {
             command.add(from.folder() + "/.");
         } else {
             command.addAll(List.of("--parents", "--"));
-            from.includedPaths()
-                    .forEach(part -> command.add(from.folder().relativize(part).toString()));
+            List<Path> parts = from.includedPaths();
+            if (parts.isEmpty()) {
+                return List.of();
+            }
+            parts.forEach(part -> command.add(from.folder().relativize(part).toString()));
         }
         Process cp =
                 new ProcessBuilder(command)

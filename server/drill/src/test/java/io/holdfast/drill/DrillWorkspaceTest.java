@@ -44,6 +44,22 @@ class DrillWorkspaceTest {
     }
 
     @Test
+    void whatABackupOfFilesLeavesOutIsNoPartOfADrill() throws Exception {
+        for (String name :
+                List.of(
+                        "a/store/STORE",
+                        "a/store/packs/1.pack",
+                        "pg/postmaster.pid",
+                        "shop/STORE",
+                        "a/kept")) {
+            Files.createDirectories(folder.resolve(name).getParent());
+            Files.writeString(folder.resolve(name), name);
+        }
+        assertThat(DrillSource.ofFolder(folder).includedPaths())
+                .containsExactlyInAnyOrder(folder.resolve("shop"), folder.resolve("a/kept"));
+    }
+
+    @Test
     void aWorkspaceCopiesHidesAndGoes() throws Exception {
         Path source = Files.createDirectories(folder.resolve("source"));
         Files.writeString(source.resolve("file"), "text");
