@@ -52,6 +52,7 @@ final class AuditDescriptions {
     private static final List<String> SUBJECT_FIELDS =
             List.of(
                     "name",
+                    "plan",
                     "client",
                     "targetClient",
                     "alert",
@@ -63,12 +64,14 @@ final class AuditDescriptions {
                     "item",
                     "request",
                     "piece",
+                    "run",
                     "id");
 
     /** Request fields that are safe to log as details. */
     private static final Set<String> DETAIL_FIELDS =
             Set.of(
                     "reason",
+                    "action",
                     "referenceGroup",
                     "origin",
                     "source",

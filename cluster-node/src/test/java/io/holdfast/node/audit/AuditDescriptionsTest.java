@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Origin;
+import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.replication.state.ClusterState;
@@ -126,5 +127,20 @@ class AuditDescriptionsTest {
                                         "1.1.1.1 2.2.2.2 <b> ::3 4.4.4.4")
                                 .onward())
                 .isEqualTo("2.2.2.2 ::3 4.4.4.4 127.0.0.1");
+    }
+
+    @Test
+    void aRunOfAPlanNamesThePlanAndWhatWasDoneToIt() {
+        Deed move =
+                of(
+                        "startPlan",
+                        new PlanApi.PlanStart(
+                                ID, "shop", false, "local", false, null, false, false, null,
+                                false));
+        assertThat(move.subject()).isEqualTo("shop");
+        assertThat(move.detail()).contains("to: local");
+        Deed skip = of("controlPlan", new PlanApi.PlanControl(ID, PlanApi.PlanAction.SKIP, null));
+        assertThat(skip.subject()).isEqualTo(ID.toString());
+        assertThat(skip.detail()).isEqualTo("action: SKIP");
     }
 }
