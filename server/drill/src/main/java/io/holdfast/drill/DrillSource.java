@@ -16,26 +16,33 @@ import java.util.stream.Stream;
  * @param skipped the folders below {@code folder} that are left out
  */
 record DrillSource(Path folder, List<Path> skipped) {
-    /** A folder without the chunk stores and running databases below it, of which a backup of files makes no whole copy. */
     static DrillSource ofFolder(Path folder) throws IOException {
-        List<Path> skipped = new ArrayList<>();
+        return without(folder, List.of());
+    }
+
+    /** Also leaves out chunk stores and running databases, of which a backup of files makes no whole copy. */
+    private static DrillSource without(Path folder, List<Path> unwanted) throws IOException {
+        List<Path> skipped = new ArrayList<>(unwanted);
         for (Path child : children(folder)) {
-            findUnprotectable(child, skipped);
+            skipStoresAndDatabases(child, skipped);
         }
         return new DrillSource(folder, List.copyOf(skipped));
     }
 
-    private static void findUnprotectable(Path path, List<Path> found) throws IOException {
+    private static void skipStoresAndDatabases(Path path, List<Path> skipped) throws IOException {
+        if (skipped.contains(path)) {
+            return;
+        }
         List<Path> children = children(path);
         Predicate<String> has = name -> children.contains(path.resolve(name));
         if ((has.test("STORE") && has.test("packs"))
                 || has.test("postmaster.pid")
                 || has.test("ibtmp1")) {
-            found.add(path);
+            skipped.add(path);
             return;
         }
         for (Path child : children) {
-            findUnprotectable(child, found);
+            skipStoresAndDatabases(child, skipped);
         }
     }
 
@@ -48,7 +55,7 @@ record DrillSource(Path folder, List<Path> skipped) {
                     .filter(module -> Files.exists(module.resolve("pom.xml")))
                     .forEach(module -> skipped.add(module.resolve("target")));
         }
-        return new DrillSource(folder, skipped.stream().distinct().filter(Files::exists).toList());
+        return without(folder, skipped.stream().distinct().filter(Files::exists).toList());
     }
 
     /** Returns the files and whole folders that cover the source without its skipped folders. */
@@ -80,13 +87,12 @@ record DrillSource(Path folder, List<Path> skipped) {
 
     @Override
     public String toString() {
-        return folder
-                + (skipped.isEmpty()
-                        ? ""
-                        : " without "
-                                + folder.relativize(skipped.getFirst())
-                                + (skipped.size() == 1
-                                        ? ""
-                                        : " and " + Counts.of(skipped.size() - 1, "more folder")));
+        if (skipped.isEmpty()) {
+            return folder.toString();
+        }
+        String first = folder + " without " + folder.relativize(skipped.getFirst());
+        return skipped.size() == 1
+                ? first
+                : first + " and " + Counts.of(skipped.size() - 1, "more folder");
     }
 }

@@ -57,6 +57,8 @@ class DrillWorkspaceTest {
         }
         assertThat(DrillSource.ofFolder(folder).includedPaths())
                 .containsExactlyInAnyOrder(folder.resolve("shop"), folder.resolve("a/kept"));
+        assertThat(DrillSource.ofCheckout(folder).includedPaths())
+                .containsExactlyInAnyOrder(folder.resolve("shop"), folder.resolve("a/kept"));
     }
 
     @Test
