@@ -115,7 +115,10 @@ class S3BucketTest extends BucketContractTest {
     void aKeyThatEndsIsToldAndANewOneCountsAtOnce() throws IOException {
         String version = create("a", "abc");
         proxy.next.add(FaultProxy.error(400, "ExpiredToken"));
+        assertThat(read("a", version, 0, 3)).as("the key is read again").isEqualTo("abc");
+        proxy.next.addAll(Collections.nCopies(7, FaultProxy.error(400, "ExpiredToken")));
         assertFails(() -> read("a", version, 0, 3), "the key in " + key + " has expired");
+        proxy.next.clear();
         Files.writeString(key, S3Server.keyText(S3Server.ID, "the-keys-other"));
         assertFails(
                 () -> read("a", version, 0, 3), "the secret of the key in " + key + " is wrong");
