@@ -9,9 +9,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A program's messages, truncated to fit a job's log. One thread reads the stream; any thread may get the last lines. */
 public final class ProgramOutput {
+    private static final Logger LOG = LoggerFactory.getLogger(ProgramOutput.class);
     private static final int MAX_LOGGED_LINES = 100;
     private static final int MAX_LINE_CHARS = 500;
     private static final int TAIL_LINES = 3;
@@ -46,21 +49,27 @@ public final class ProgramOutput {
                     line.append((char) c);
                 }
             } else if (!line.isEmpty()) {
-                recordLine(line.toString());
-                listener.onLine(line.toString());
+                String shown = RowDataFilter.apply(line.toString());
+                if (recordLine(shown) && !shown.contentEquals(line)) {
+                    LOG.warn("{}", line);
+                }
+                listener.onLine(shown);
                 line.setLength(0);
             }
         } while (c >= 0);
     }
 
-    private synchronized void recordLine(String line) {
+    /** Returns whether the line is logged. */
+    private synchronized boolean recordLine(String line) {
         if (tail.size() == TAIL_LINES) {
             tail.removeFirst();
         }
         tail.add(line);
-        if (lineCount++ < MAX_LOGGED_LINES) {
+        boolean isLogged = lineCount++ < MAX_LOGGED_LINES;
+        if (isLogged) {
             log.accept(line);
         }
+        return isLogged;
     }
 
     /** The last line; empty when there was none. */
