@@ -1125,6 +1125,8 @@ def set_attributes(entry: Entry, path: Path) -> None:
     for name, value in reversed(
         entry.xattrs
     ):  # user.* before an ACL, which may remove the right to write
+        if name == b"holdfast.acl_names":  # this reader keeps the numbers
+            continue
         with reported(f"{path}: attribute {os.fsdecode(name)}", warning):
             os.setxattr(path, name, value, follow_symlinks=False)
     with reported(f"{path}: mode", warning):

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Iterators;
+import com.google.common.collect.Maps;
 import com.google.common.hash.Hashing;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.tree.FileContent;
@@ -340,7 +341,9 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
 
     private Map<String, byte[]> xattrs(String path) throws IOException {
         return namespace.lookup(path) instanceof Stored stored
-                ? stored.entry().attributes().xattrs()
+                ? Maps.filterKeys(
+                        stored.entry().attributes().xattrs(),
+                        name -> !name.equals(FileAttributes.ACL_NAMES))
                 : Map.of();
     }
 

@@ -48,6 +48,9 @@ public record FileAttributes(
                     | 0x20000 // T: top of a hierarchy
                     | 0x800000; // C: no copy on write
 
+    /** Among {@link #xattrs}, but none of the file's: the names of the users and groups in its ACLs. See FRAMES.md. */
+    public static final String ACL_NAMES = "holdfast.acl_names";
+
     /** Longest name of an extended attribute in Linux. */
     public static final int MAX_XATTR_NAME = 255;
 

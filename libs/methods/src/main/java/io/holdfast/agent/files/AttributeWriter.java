@@ -39,8 +39,8 @@ final class AttributeWriter {
         }
         boolean strips = stripPrivileges && entry.type() == ManifestEntry.Type.FILE;
         // Reverse order sets user.* first: these need a permission that the ACLs may remove.
-        attributes
-                .xattrs()
+        ownerMapper
+                .xattrs(attributes)
                 .reversed()
                 .forEach((name, value) -> {
                     if (!FileScanner.NETWORK_ACLS.contains(name)

@@ -106,6 +106,7 @@ public class FileScanner {
     private final List<Rule> patterns = new ArrayList<>();
     private final Set<String> unmatchedPatterns = ConcurrentHashMap.newKeySet();
     private final Map<String, Long> skippedXattrs = new ConcurrentSkipListMap<>();
+    private final PosixAcls acls = new PosixAcls();
     private final Map<Integer, String> userNames = new ConcurrentHashMap<>();
     private final Map<Integer, String> groupNames = new ConcurrentHashMap<>();
 
@@ -403,7 +404,7 @@ public class FileScanner {
                 ownerName(groupNames, stat.gid(), folderFd, name, "gid", "group"),
                 stat.modified(),
                 flags & FileAttributes.SETTABLE_FLAGS,
-                xattrs);
+                acls.withNames(xattrs));
     }
 
     /**

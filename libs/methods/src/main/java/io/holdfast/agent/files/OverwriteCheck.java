@@ -127,17 +127,17 @@ final class OverwriteCheck {
             OwnerMapper owners)
             throws IOException {
         FileAttributes wanted = entry.attributes();
+        SortedMap<String, byte[]> wantedXattrs = owners.xattrs(wanted);
         SortedMap<String, byte[]> xattrs = SCANNER.xattrs(folderFd, name);
-        if (!wanted.xattrs().containsKey(FileScanner.SELINUX_LABEL)) {
+        if (!wantedXattrs.containsKey(FileScanner.SELINUX_LABEL)) {
             xattrs.remove(FileScanner.SELINUX_LABEL); // a new file would get one too
         }
         return (stat.mode() & 07777) == wanted.mode()
                 && (!Posix.isRoot()
                         || (stat.uid() == owners.uid(wanted) && stat.gid() == owners.gid(wanted)))
-                && xattrs.keySet().equals(wanted.xattrs().keySet())
+                && xattrs.keySet().equals(wantedXattrs.keySet())
                 && xattrs.entrySet().stream()
                         .allMatch(xattr ->
-                                Arrays.equals(
-                                        xattr.getValue(), wanted.xattrs().get(xattr.getKey())));
+                                Arrays.equals(xattr.getValue(), wantedXattrs.get(xattr.getKey())));
     }
 }

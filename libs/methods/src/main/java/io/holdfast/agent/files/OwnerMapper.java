@@ -4,6 +4,8 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.common.LogSanitizer;
 import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -13,7 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  *
  * <p>The backup's number stays when the backup has no name, when this system lacks the name, and when the job order says
  * {@code numeric-owners}. It also stays when either number is 0: root keeps its files, and gets no setuid program of
- * somebody else. Access control lists keep their numbers, because a piece has no names for those.
+ * somebody else. The entries of ACLs are mapped likewise.
  */
 final class OwnerMapper {
     /** The piece may be malicious: names that cost memory and a look-up are bounded in count and length. */
@@ -24,6 +26,7 @@ final class OwnerMapper {
     private final boolean numericOwners;
     private final JobMonitor monitor;
     private final Map<Owner, Integer> localIds = new ConcurrentHashMap<>();
+    private final Map<Owner, Boolean> takenNumbers = new ConcurrentHashMap<>();
     private final AtomicBoolean warnedCacheFull = new AtomicBoolean();
 
     /** A user or a group, as the backup knew it. */
@@ -46,6 +49,41 @@ final class OwnerMapper {
         return shouldMapByName(file.group(), file.gid())
                 ? localId(new Owner(SystemAccounts.GROUPS, file.group(), file.gid()))
                 : file.gid();
+    }
+
+    /** The extended attributes that a file gets on this system. */
+    SortedMap<String, byte[]> xattrs(FileAttributes file) {
+        return PosixAcls.mapped(file.xattrs(), this::aclId);
+    }
+
+    private Optional<Integer> aclId(SystemAccounts accounts, String name, int number) {
+        if (!shouldMapByName(name, number)) {
+            return Optional.of(number);
+        }
+        Owner owner = new Owner(accounts, name, number);
+        int id = localId(owner);
+        boolean isSomebodyElse =
+                id == number
+                        && (!localIds.containsKey(owner)
+                                || takenNumbers.computeIfAbsent(owner, this::isNumberTaken));
+        return isSomebodyElse ? Optional.empty() : Optional.of(id);
+    }
+
+    private boolean isNumberTaken(Owner owner) {
+        boolean isTaken;
+        try {
+            isTaken =
+                    owner.accounts().findId(owner.name()).isEmpty()
+                            && owner.accounts().findName(owner.number()).isPresent();
+        } catch (Posix.Failure _) {
+            isTaken = true;
+        }
+        if (isTaken) {
+            monitor.warn(
+                    "%s %s is left out of ACLs: this system lacks the name, and its number would admit somebody else. Add the account, and restore again"
+                            .formatted(owner.accounts().kind(), LogSanitizer.of(owner.name())));
+        }
+        return isTaken;
     }
 
     private boolean shouldMapByName(String name, int number) {

@@ -6,11 +6,18 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.Timestamp;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** Against the accounts of this system; every Linux has root, daemon and bin. */
@@ -70,5 +77,39 @@ class OwnerMapperTest {
                 .mapToInt(line -> Integer.parseInt(line.split(":")[2]))
                 .findFirst()
                 .orElseThrow();
+    }
+
+    private static SortedMap<String, byte[]> aclOfUsers(int... ids) {
+        ByteBuffer acl =
+                ByteBuffer.allocate(4 + 8 * ids.length).order(ByteOrder.LITTLE_ENDIAN).putInt(2);
+        Arrays.stream(ids).forEach(id -> acl.putShort((short) 2).putShort((short) 6).putInt(id));
+        return new TreeMap<>(Map.of(FileScanner.ACCESS_ACL, acl.array()));
+    }
+
+    @Test
+    void anAclAdmitsTheSamePeopleAndNobodyElse() throws Exception {
+        int daemon = listed("/etc/passwd", "daemon");
+        int bin = listed("/etc/passwd", "bin");
+        assertThat(
+                        new PosixAcls()
+                                .withNames(aclOfUsers(daemon, 4711))
+                                .get(FileAttributes.ACL_NAMES))
+                .asString()
+                .isEqualTo("user:" + daemon + "=daemon\n");
+
+        var stored = aclOfUsers(bin, 4711, 4712, 4713);
+        stored.put(
+                FileAttributes.ACL_NAMES,
+                ("user:" + bin + "=no-such-user\nuser:4712=daemon\nuser:4713=not-yet\n")
+                        .getBytes(StandardCharsets.UTF_8));
+        var file = new FileAttributes(0660, 0, 0, "", "", new Timestamp(0, 0), 0, stored);
+        assertThat(owners.xattrs(file)).containsOnlyKeys(FileScanner.ACCESS_ACL);
+        assertThat(owners.xattrs(file).get(FileScanner.ACCESS_ACL))
+                .isEqualTo(aclOfUsers(daemon, 4711, 4713).get(FileScanner.ACCESS_ACL));
+        assertThat(log)
+                .filteredOn(line -> line.contains("no-such-user is left out of ACLs"))
+                .hasSize(1);
+        assertThat(new OwnerMapper(true, monitor).xattrs(file).get(FileScanner.ACCESS_ACL))
+                .isEqualTo(stored.get(FileScanner.ACCESS_ACL));
     }
 }
