@@ -34,6 +34,18 @@ class OtherClientIT {
             CliDriver.Result unasked = holdfast.execute(restore);
             assertThat(unasked.exit()).isEqualTo(2);
             assertThat(unasked.err()).contains("A passphrase is needed", "--passphrase-file");
+            CliDriver.Result part =
+                    holdfast.execute(
+                            "restore",
+                            piece.toString(),
+                            "--to",
+                            "web",
+                            "--target",
+                            target.toString(),
+                            "--include",
+                            "d0");
+            assertThat(part.exit()).isEqualTo(3);
+            assertThat(part.err()).contains("--share-backup");
             assertThat(target).doesNotExist();
 
             JobView given =

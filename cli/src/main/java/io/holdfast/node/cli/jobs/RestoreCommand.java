@@ -12,7 +12,9 @@ import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.JobCommandSupport;
+import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.node.cli.support.TimeOptions;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.RestoreSpec;
@@ -88,8 +90,14 @@ public final class RestoreCommand extends ApiCommand {
             names = "--to",
             paramLabel = "CLIENT",
             description =
-                    "Name or id of the client that receives it. Default: the backup's own client. Another one can read all of that backup, even if you choose a part.")
+                    "Name or id of the client that receives it. Default: the backup's own client. It gets the key to all of that backup.")
     private @Nullable String targetClient;
+
+    @Option(
+            names = "--share-backup",
+            description =
+                    "With --to and a part of a backup: accept that the other client can read all of it.")
+    private boolean shareBackup;
 
     @Option(
             names = "--target",
@@ -202,6 +210,17 @@ public final class RestoreCommand extends ApiCommand {
         if (at == null && !replays && choice.isNamedByClient(backupSpec)) {
             warnOfStrandedBackup(cluster, choice.piece(), output);
         }
+        if (targetClient != null
+                && !shareBackup
+                && isPart(choice, paths)
+                && !ResourceLookup.requireClient(cluster, targetClient)
+                        .id()
+                        .equals(choice.piece().client())) {
+            throw CliException.refused(
+                    "Client %s would get the key to all of this backup, not only to the part that you chose; nothing was restored."
+                            .formatted(targetClient),
+                    "Restore it to its own client, or use holdfast extract, and copy it. Or accept that with --share-backup.");
+        }
         String grant =
                 targetClient == null
                         ? null
@@ -223,6 +242,17 @@ public final class RestoreCommand extends ApiCommand {
                         undo.isGivenUp());
         JobView job = JobCommandSupport.start(cluster, id, api -> api.startRestore(request));
         return waiting.report(cluster, job, output);
+    }
+
+    private static boolean isPart(BackupSelection choice, List<String> includes) {
+        return !includes.isEmpty()
+                || (!choice.path().isEmpty()
+                        && choice.piece().facts().sources().stream()
+                                .anyMatch(source ->
+                                        !ClientResource.isIn(
+                                                Source.path(source),
+                                                Path.of(choice.piece().root(), choice.path())
+                                                        .toString())));
     }
 
     /** The moment of {@code --until}, or of the target's {@code until}. Rejects two, as when one was pasted from an earlier error. */
