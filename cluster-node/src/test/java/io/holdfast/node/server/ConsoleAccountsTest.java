@@ -1,6 +1,7 @@
 package io.holdfast.node.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.api.PeopleApi;
 import io.holdfast.node.cli.HoldfastCommand;
@@ -277,6 +278,13 @@ class ConsoleAccountsTest {
                             + " --client-id holdfast --secret-file @client --file @authority";
             holdfast(set);
             holdfast("user add ada --role viewer --sso ada@acme.example --passphrase-file @secret");
+            assertThatThrownBy(() ->
+                            holdfast(
+                                    "user add bob --role administrator --sso bob@acme.example --passphrase-file @secret"))
+                    .hasMessageContaining("--trust-nodes");
+            assertThatThrownBy(() ->
+                            holdfast("user set ada --role administrator --passphrase-file @secret"))
+                    .hasMessageContaining("--trust-nodes");
             Browser ada = new Browser();
             assertThat(ada.get(trip(ada, provider, Map.of("email", "eve@acme.example"))).body())
                     .contains("not a user here");

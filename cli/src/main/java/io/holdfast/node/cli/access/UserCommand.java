@@ -62,7 +62,23 @@ public final class UserCommand {
                         "Sign in with this single sign-on identity instead of a password. See: holdfast sso set.")
         private @Nullable String ssoIdentity;
 
+        @Option(
+                names = "--trust-nodes",
+                description =
+                        "With --sso and no key claim: accept that whoever has a node can act as this user.")
+        private boolean trustNodes;
+
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
+
+        /** Refuses rights that a stolen node could use, for an account whose key the nodes have. */
+        void requireTrustedNodes(Rights rights) {
+            if (!trustNodes && rights.mayChange() && !rights.isOwner()) {
+                throw CliException.refused(
+                        "Without a key claim, whoever has a node could act as this user (%s); nothing was done."
+                                .formatted(rights.title()),
+                        "See --key-claim in: holdfast sso set --help. Or accept that with --trust-nodes.");
+            }
+        }
 
         /** Encrypts a new account's key under the chosen credential, saves the account, and prints how to sign in. */
         int saveWithCredential(
@@ -89,6 +105,7 @@ public final class UserCommand {
                 SsoConfig provider =
                         requireProvider(cluster, accounts, account.name(), person, isOwner);
                 if (provider.keyClaim().isEmpty()) {
+                    requireTrustedNodes(CertifiedRights.ofOrNone(account.chain().getFirst()));
                     account =
                             provider.sealAccount(
                                     account,
@@ -264,6 +281,9 @@ public final class UserCommand {
                 throw CliException.usage(
                         "A user who moves between portal and console needs a new password; nothing was done.",
                         "Add --reset.");
+            }
+            if (old.way() == AccountView.Way.SIGN_ON) {
+                credentialOptions.requireTrustedNodes(wanted.orElseThrow());
             }
             Saved<AccountView> saved =
                     accounts.replace(old, accounts.reissueCertificate(old, issuer));
