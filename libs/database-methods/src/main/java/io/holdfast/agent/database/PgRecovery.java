@@ -7,11 +7,13 @@ import io.holdfast.agent.stream.RunningProgram;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** Lets a private server replay the WAL of a restored data folder, stops it, and checks the result. */
@@ -23,6 +25,10 @@ final class PgRecovery {
     static final String MARK = "cluster_name=holdfast-replay";
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+
+    /** The server runs a program for each, which takes a few milliseconds. */
+    private static final int MAX_SKIPPED_TIMELINES = 250;
+
     private static final int DEFAULT_MIN_WAL_MEGABYTES = 80;
     private static final int DEFAULT_MAX_WAL_MEGABYTES = 1024;
 
@@ -154,6 +160,7 @@ final class PgRecovery {
     void promote(Optional<PgWalPosition> target, RestoreUndoLog undo) throws IOException {
         List<String> recovery = new ArrayList<>(List.of("recovery_target_action=promote"));
         target.map(PgRecovery::targetSetting).ifPresent(recovery::add);
+        List<String> placeholders = skipTimelines();
         String socketFolder = createSocketFolder(undo);
         try (RunningProgram running = start(recovery, socketFolder)) {
             while (Files.exists(signalFile()) || !acceptsConnections(socketFolder)) {
@@ -169,7 +176,14 @@ final class PgRecovery {
                     .runForText(monitor, "");
             running.finish();
         }
+        folder.run("rm", Stream.concat(Stream.of("--force"), placeholders.stream()).toArray());
         long timeline = folder.readControlData(version).number("Latest checkpoint's TimeLineID");
+        // The private server archives nothing, and no archive's WAL can be replayed without this
+        // file.
+        folder.run(
+                "touch",
+                folder.walFolder()
+                        .resolve("archive_status/" + PgWalRange.historyFile(timeline) + ".ready"));
         if (target.isPresent()) {
             requireReached(target.get(), timeline);
         }
@@ -185,6 +199,25 @@ final class PgRecovery {
                 "-name",
                 "%08X*".formatted(timeline),
                 "-delete");
+    }
+
+    /**
+     * A server takes the first timeline that has no history file. So two restores of one backup would take the same, and mix their
+     * segments in an archive. Returns the empty history files that make it skip a random number.
+     */
+    private List<String> skipTimelines() throws IOException {
+        long current = folder.readControlData(version).number("Latest checkpoint's TimeLineID");
+        List<String> files =
+                LongStream.rangeClosed(1, 1 + new SecureRandom().nextInt(MAX_SKIPPED_TIMELINES))
+                        .mapToObj(step ->
+                                folder.walFolder().resolve(PgWalRange.historyFile(current + step)))
+                        .filter(file -> !Files.exists(file))
+                        .map(Path::toString)
+                        .toList();
+        if (!files.isEmpty()) {
+            folder.run("touch", files.toArray());
+        }
+        return files;
     }
 
     /** Returns a message for each database of the promoted folder that does not open. */
