@@ -12,15 +12,26 @@ import org.jspecify.annotations.Nullable;
  * @param unknownSince last contact with the lost site: what came later was never seen here
  * @param complete whether the lost site has returned and named the rest
  * @param entries one per job, oldest first
+ * @param sources what each source can be restored to, oldest first; absent from an older node
  */
 public record LossLedgerView(
         @Nullable String epoch,
         @Nullable Moment unknownSince,
         boolean complete,
-        List<Entry> entries) {
+        List<Entry> entries,
+        @Nullable List<SourcePoint> sources) {
     public LossLedgerView {
         entries = List.copyOf(entries);
     }
+
+    /**
+     * The newest backup of a source that was at both sites before the loss.
+     *
+     * @param asOf its time; absent if none is known
+     * @param shipsWal whether shipped WAL may reach further
+     */
+    public record SourcePoint(
+            String clientName, String source, @Nullable Moment asOf, boolean shipsWal) {}
 
     /**
      * A job that may have been lost in the failover.

@@ -70,7 +70,8 @@ class DrillReportTest {
                                         null,
                                         0,
                                         null,
-                                        "no outcome seen"))));
+                                        "no outcome seen")),
+                        List.of()));
         report.setReconcileReport(
                 new ReconcileView(
                         "DONE",

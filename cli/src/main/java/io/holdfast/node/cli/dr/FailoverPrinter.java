@@ -19,6 +19,8 @@ import java.util.UUID;
 
 /** Prints failover information as text. */
 final class FailoverPrinter {
+    private static final int MAX_SOURCES_SHOWN = 20;
+
     private FailoverPrinter() {}
 
     static String format(PreflightView view) {
@@ -114,7 +116,29 @@ final class FailoverPrinter {
                     Objects.requireNonNullElse(e.resolution(), "-"),
                     e.note());
         }
-        return text.append(table.toStringOr("")).toString();
+        return text.append(table.toStringOr(""))
+                .append(formatSources(Objects.requireNonNullElse(view.sources(), List.of())))
+                .toString();
+    }
+
+    private static String formatSources(List<LossLedgerView.SourcePoint> sources) {
+        CliFormat.Table table = new CliFormat.Table("CLIENT", "SOURCE", "CHANGES ARE LOST SINCE");
+        sources.stream()
+                .limit(MAX_SOURCES_SHOWN)
+                .forEach(point ->
+                        table.row(
+                                point.clientName(),
+                                point.source(),
+                                point.asOf() == null
+                                        ? "unknown; see: holdfast backups"
+                                        : point.shipsWal()
+                                                ? "the end of its WAL; see: holdfast client show"
+                                                : CliFormat.time(point.asOf())));
+        return table.toStringOr("")
+                + (sources.size() > MAX_SOURCES_SHOWN
+                        ? "%d more with newer backups; --json lists all\n"
+                                .formatted(sources.size() - MAX_SOURCES_SHOWN)
+                        : "");
     }
 
     static String format(ReconcileView view) {

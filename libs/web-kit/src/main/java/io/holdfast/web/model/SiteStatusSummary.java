@@ -54,7 +54,7 @@ public record SiteStatusSummary(StandingView view) {
             return Phase.ONE_SITE;
         }
         if (isSilent(passive())) {
-            return Phase.PASSIVE_SILENT;
+            return hasJustSwitchedOver() ? Phase.RETURNING : Phase.PASSIVE_SILENT;
         }
         if (hasAnyRole(passive(), "FENCED", "RECONCILING", "AWAIT_CONFIRM", "ACTIVE")) {
             return Phase.RETURNING;
@@ -110,6 +110,14 @@ public record SiteStatusSummary(StandingView view) {
         return change != null && !change.kind().equals("PLANNED");
     }
 
+    /** The site that has handed over may miss a poll while it restarts as the standby. */
+    private boolean hasJustSwitchedOver() {
+        StandingView.Change change = view.change();
+        return change != null
+                && !hasFailedOver()
+                && view.now().micros() - change.at().micros() < SITE_LOST_AFTER.toNanos() / 1000;
+    }
+
     /** Whether this site is on standby, there is no leader, and the other site has been silent for {@link #SITE_LOST_AFTER}. */
     public boolean isTimeToTakeOver() {
         return hasAnyRole(thisSite(), "STANDBY")
@@ -130,7 +138,7 @@ public record SiteStatusSummary(StandingView view) {
 
     public String statusLabel(Side side) {
         boolean isActive = side.equals(active());
-        if (isSilent(side)) {
+        if (isSilent(side) && (isActive || !hasJustSwitchedOver())) {
             return isActive
                     ? "silent"
                     : view.abandoned() ? "given up" : hasFailedOver() ? "lost" : "silent";

@@ -188,7 +188,7 @@ record GcReporter(
                                 FateGroup.newBuilder()
                                         .setStays(true)
                                         .setReason(
-                                                "no catalog lists it: its job has only just ended, or only the other site knows it;"
+                                                "no catalog lists it: it is a state of a running WAL job, its job has only just ended, or only the other site knows it;"
                                                         + " else see: holdfast catalog rebuild --help"));
         EndedJobPieces ended =
                 StoreGcClients.endedJobPieces(queries.state(), gcClients.nowMicros());

@@ -421,9 +421,28 @@ class ApiViewFactoryTest {
     }
 
     @Test
+    void theLedgerNamesWhatEachSourceGoesBackTo() {
+        TestCluster cluster = lossy();
+        long kept =
+                cluster.state()
+                        .jobsOf(TestCluster.CRIT)
+                        .getLast()
+                        .row()
+                        .orElseThrow()
+                        .backupTimeMicros();
+        var expected =
+                List.of(
+                        new LossLedgerView.SourcePoint("noncrit", "/data", null, false),
+                        new LossLedgerView.SourcePoint("crit", "/data", Moment.of(kept), false));
+        assertThat(ApiViewFactory.previewLossLedger(cluster.state(), CONTACT).sources())
+                .isEqualTo(expected);
+        assertThat(ledger(cluster.failover(DR)).sources()).isEqualTo(expected);
+    }
+
+    @Test
     void withoutAFailoverTheLedgerIsEmpty() {
         LossLedgerView ledger = ledger(lossy());
-        assertThat(ledger).isEqualTo(new LossLedgerView(null, null, false, List.of()));
+        assertThat(ledger).isEqualTo(new LossLedgerView(null, null, false, List.of(), List.of()));
     }
 
     @Test

@@ -371,7 +371,11 @@ public final class ApiViewFactory {
         state.jobsAtRisk().forEach(job -> entries.add(lossEntry(state, job, job.state(), false)));
         entries.addAll(entriesKeptOnlyBy(state, state.epoch().site(), Long.MAX_VALUE, false));
         return new LossLedgerView(
-                null, lastContactMicros.map(Moment::of).orElse(null), false, entries);
+                null,
+                lastContactMicros.map(Moment::of).orElse(null),
+                false,
+                entries,
+                LossLedgerSources.before(state, Long.MAX_VALUE));
     }
 
     /**
@@ -446,7 +450,8 @@ public final class ApiViewFactory {
                 forced.map(e -> e.change().epoch().toString()).orElse(null),
                 forced.flatMap(e -> lostSince(e, lastContactMicros)).map(Moment::of).orElse(null),
                 complete,
-                entries);
+                entries,
+                forced.map(e -> LossLedgerSources.before(state, e.timeMicros())).orElse(List.of()));
     }
 
     /**

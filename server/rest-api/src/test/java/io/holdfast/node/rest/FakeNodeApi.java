@@ -573,7 +573,8 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                                 NOON,
                                 5000,
                                 null,
-                                "completed, not protected")));
+                                "completed, not protected")),
+                List.of());
     }
 
     @Override

@@ -121,7 +121,7 @@ class DisasterPagesTest {
                         "SYNC",
                         null,
                         null,
-                        new LossLedgerView(null, null, false, List.of()),
+                        new LossLedgerView(null, null, false, List.of(), List.of()),
                         List.of(),
                         List.of(),
                         List.of());
@@ -275,5 +275,30 @@ class DisasterPagesTest {
                 roles.equals("-") ? Moment.of(0) : null,
                 true,
                 List.of());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, RETURNING", "30, PASSIVE_SILENT"})
+    void theSiteThatHasJustHandedOverIsNotTakenForLost(int seconds, SiteStatusSummary.Phase phase) {
+        var view =
+                new StandingView(
+                        "acme",
+                        "n",
+                        "dr",
+                        Moment.of(seconds * 1_000_000L),
+                        "2.dr",
+                        true,
+                        side("dr", "ACTIVE*"),
+                        side("local", "-"),
+                        new StandingView.Change("PLANNED", Moment.of(0), "ada"),
+                        false,
+                        0,
+                        false,
+                        false,
+                        false,
+                        0,
+                        0,
+                        null);
+        assertThat(new SiteStatusSummary(view).phase()).isEqualTo(phase);
     }
 }
