@@ -4,16 +4,19 @@ import io.holdfast.agent.orders.DomainMoveOrderCrypto;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.RecoveryKey;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
 import io.holdfast.transport.tls.TlsMaterial;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.security.PublicKey;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * Moves a client from a retired dedup domain to its successor, with a new secret of its own.
@@ -69,5 +72,18 @@ public record ClientRotation(
                                 Optional.of(
                                         new DomainMoveOrderCrypto.NewSecret(keys.epoch(), salt)),
                                 administrator));
+    }
+
+    /** Like {@link #isInDomain} without the keys: a client that was never moved is, unless an agent was enrolled before the domain began. */
+    public static boolean seemsInDomain(Resource client, UUID domain, Instant began) {
+        return DedupDomainMoveFields.latestMove(client)
+                .map(move ->
+                        DomainMoveOrderCrypto.terms(move)
+                                .getDomain()
+                                .equals(WireCodec.bytes(domain)))
+                .orElseGet(() ->
+                        Stream.of(Site.values())
+                                .flatMap(site -> AgentPublicKey.of(client, site).stream())
+                                .noneMatch(key -> key.since().plusSeconds(1).isBefore(began)));
     }
 }

@@ -4,12 +4,15 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.health.HealthChecks.Fact;
+import io.holdfast.node.init.ClientRotation;
+import io.holdfast.node.init.RetiredDomainKeys;
 import io.holdfast.node.schedule.BackupStartTimes;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.PendingExpiry;
 import io.holdfast.standard.AlertResource;
+import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.RehearsalResource;
@@ -20,16 +23,22 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /** Reports what lets a loss go unnoticed: nobody to tell, no proof of a failover, and backups that are about to go. Pure. */
 public final class ProtectionHealthChecks {
     /** The number of backups that operators expire, from which on that is reported. */
     private static final int MASS_EXPIRY = 10;
+
+    /** A changed retention waits for a week, and then expires all that it no longer keeps at once. */
+    private static final Duration CHANGE_TAKES_EFFECT_WITHIN = Duration.ofDays(7).plusHours(2);
 
     private static final Duration REHEARSAL_GRACE = Duration.ofDays(1);
 
@@ -39,7 +48,7 @@ public final class ProtectionHealthChecks {
     public static List<Fact> facts(StateQueries queries, Instant now) {
         ClusterState state = queries.state();
         return Stream.concat(
-                        massExpiry(state).stream(),
+                        massExpiry(queries).stream(),
                         queries.clients().isEmpty()
                                 ? Stream.empty()
                                 : Stream.concat(
@@ -82,7 +91,41 @@ public final class ProtectionHealthChecks {
             notes.add(
                     "No rehearsal is scheduled. Next: holdfast rehearse schedule weekly --cron '0 4 * * 0'");
         }
+        List<String> unrotated = unrotatedClients(queries);
+        if (!unrotated.isEmpty()) {
+            notes.add(
+                    "A key rotation is unfinished: it has not reached %s, such as %s. Next: holdfast key rotate"
+                            .formatted(
+                                    Counts.of(unrotated.size(), "client"), unrotated.getFirst()));
+        }
         return notes;
+    }
+
+    /** The clients that were given their keys before their dedup domain was retired. */
+    private static List<String> unrotatedClients(StateQueries queries) {
+        Map<String, Resource> keysByName = new HashMap<>();
+        Map<UUID, Long> retiredMicros = new HashMap<>();
+        StateResources.all(queries.state(), Resource.Type.DOMAIN_KEY)
+                .forEach(key -> {
+                    keysByName.put(key.name(), key);
+                    RetiredDomainKeys.successor(key)
+                            .ifPresent(id ->
+                                    retiredMicros.merge(
+                                            id, BackupStartTimes.addedMicros(key.id()), Math::max));
+                });
+        return queries.clients().stream()
+                .filter(client -> {
+                    Resource key = keysByName.get(client.view().domainKey());
+                    Long retired = key == null ? null : retiredMicros.get(key.id());
+                    return key != null
+                            && retired != null
+                            && !ClientRotation.seemsInDomain(
+                                    queries.state().resource(client.id()).orElseThrow().resource(),
+                                    DomainKeyResource.of(key).domain(),
+                                    Micros.toInstant(retired));
+                })
+                .map(StateQueries.Client::name)
+                .toList();
     }
 
     private static Optional<Fact> noAlert(ClusterState state) {
@@ -98,10 +141,13 @@ public final class ProtectionHealthChecks {
                                 "holdfast alert add --help"));
     }
 
-    private static Optional<Fact> massExpiry(ClusterState state) {
+    private static Optional<Fact> massExpiry(StateQueries queries) {
         List<PendingExpiry> pending =
-                state.pendingExpiries().stream()
-                        .filter(one -> one.piece().isPresent() && !one.isFromRetention())
+                queries.state().pendingExpiries().stream()
+                        .filter(one ->
+                                one.piece().isPresent()
+                                        && (!one.isFromRetention()
+                                                || followsChangeOfRetention(queries, one)))
                         .toList();
         if (pending.size() < MASS_EXPIRY) {
             return Optional.empty();
@@ -125,6 +171,12 @@ public final class ProtectionHealthChecks {
                                                         .distinct()
                                                         .toList())),
                         "holdfast undelete"));
+    }
+
+    private static boolean followsChangeOfRetention(StateQueries queries, PendingExpiry expiry) {
+        long changed = queries.retentionChangedMicros(expiry.piece().orElseThrow().client());
+        return changed != 0
+                && expiry.timeMicros() - changed < Micros.of(CHANGE_TAKES_EFFECT_WITHIN);
     }
 
     private static Optional<Fact> rehearsal(StateQueries queries, Instant now) {

@@ -125,4 +125,12 @@ class ProtectionHealthChecksTest {
         cluster.set(new UUID(0x70, 1), Map.of("lock", "P7D", "criticalRpo", "4h"));
         assertThat(ProtectionHealthChecks.notes(cluster.lookup())).isEmpty();
     }
+
+    @Test
+    void manyExpiriesByARetentionThatWasJustChangedNeedAttention() {
+        cluster.set(new UUID(0x70, 1), Map.of("retention", "last 1"));
+        cluster.pass(Duration.ofDays(7));
+        expireTen(PendingExpiry.RETENTION_REASON);
+        assertThat(kinds()).contains("mass-expiry");
+    }
 }
