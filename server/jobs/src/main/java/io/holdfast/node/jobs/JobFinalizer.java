@@ -15,10 +15,12 @@ import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.FileChanges;
 import io.holdfast.node.state.FoundGuests;
+import io.holdfast.node.state.MergedCatalogReader;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
@@ -236,9 +238,31 @@ final class JobFinalizer {
     }
 
     private List<MissingSourceDetector> findShrunkSources(JobRecord job, Outcome outcome) {
-        return isComplete(outcome) && job.isLiveBackup()
-                ? MissingSourceDetector.detect(stateStore.state(), job, outcome)
-                : List.of();
+        if (!isComplete(outcome) || !job.isLiveBackup()) {
+            return List.of();
+        }
+        ClusterState state = stateStore.state();
+        List<MissingSourceDetector> found = MissingSourceDetector.detect(state, job, outcome);
+        if (!found.isEmpty() || !MissingSourceDetector.needsCatalog(state, job)) {
+            return found;
+        }
+        StateQueries queries = stateStore.queries();
+        try {
+            return MissingSourceDetector.detectFromCatalog(
+                    state,
+                    job,
+                    outcome,
+                    new MergedCatalogReader(rpcClients, queries, queries.activeSite())
+                            .history(job.client())
+                            .map(CatalogRow::record));
+        } catch (ApiException e) {
+            progressTracker.appendLog(
+                    job.id(),
+                    LogLine.newBuilder()
+                            .setMessage("Not compared with the last backup: " + e.getMessage())
+                            .build());
+            return found;
+        }
     }
 
     /** Returns the partial piece of an interrupted backup. The next backup may build on it, even at the other site. */

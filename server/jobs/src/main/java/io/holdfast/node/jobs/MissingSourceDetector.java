@@ -1,6 +1,7 @@
 package io.holdfast.node.jobs;
 
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.state.MachinesInService;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -83,7 +85,13 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
             }
         } else if (outcome.getSourceFilesCount() == sources.size()) {
             for (int i = 0; i < sources.size(); i++) {
-                checkSource(state, job, sources.get(i), outcome.getSourceFiles(i), resetsBaseline)
+                String source = sources.get(i);
+                long had =
+                        earlierBackups(state, job.client())
+                                .flatMap(j -> fileCount(j, source).stream())
+                                .findFirst()
+                                .orElse(0L);
+                checkSource(state, job, source, had, outcome.getSourceFiles(i), resetsBaseline)
                         .ifPresent(findings::add);
             }
             if (findings.isEmpty() && !resetsBaseline && sources.size() > 1) {
@@ -107,6 +115,49 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
         return findings;
     }
 
+    /** Whether the cluster state has dropped all backups with which {@link #detect} would compare this one. */
+    static boolean needsCatalog(ClusterState state, JobRecord job) {
+        return !JobPlanner.acceptsMissing(job.job())
+                && state.jobs().size() >= ClusterState.MAX_JOBS
+                && earlierBackups(state, job.client()).findAny().isEmpty();
+    }
+
+    /** Like {@link #detect}, against the last successful backup of the same sources in the client's history, newest first. */
+    static List<MissingSourceDetector> detectFromCatalog(
+            ClusterState state, JobRecord job, Outcome outcome, Stream<CatalogRecord> history) {
+        CatalogRecord before =
+                history.filter(row ->
+                                BackupFacts.of(row).sources().equals(sources(job))
+                                        && JobRecord.hasAllSources(row)
+                                        && !row.optional().containsKey(CatalogRecord.IMPORTED)
+                                        && MachinesInService.of(state, job.client())
+                                                .unconfirmedSources(row)
+                                                .isEmpty())
+                        .findFirst()
+                        .orElse(null);
+        if (before == null) {
+            return List.of();
+        }
+        List<String> sources = countedSources(job, outcome.getSourceFilesCount());
+        if (sources.isEmpty()) {
+            long hadFiles = Long.parseLong(before.optional().getOrDefault("files", "0"));
+            return checkTotals(state, job, outcome, hadFiles, before.sizeBytes()).stream().toList();
+        }
+        List<String> had = before.optional().getOrDefault(SOURCE_FILES_KEY, "").lines().toList();
+        return IntStream.range(0, sources.size())
+                .filter(i -> i < had.size() && i < outcome.getSourceFilesCount())
+                .mapToObj(i ->
+                        checkSource(
+                                state,
+                                job,
+                                sources.get(i),
+                                Long.parseLong(had.get(i)),
+                                outcome.getSourceFiles(i),
+                                false))
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
     /** Returns the sources to which an agent's counts refer: the listed sources, or a single named source. */
     private static List<String> countedSources(JobRecord job, long numberOfCounts) {
         return numberOfCounts == 1 && Source.of(JobPlanner.input(job)).isPresent()
@@ -125,15 +176,20 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
         if (before == null) {
             return Optional.empty();
         }
-        long hadFiles = fileCount(before, source).orElseThrow();
-        long files = outcome.getFilesTotal();
-        if (hasShrunk(state, job, hadFiles, files) || files == 0 && hadFiles > 0) {
-            return Optional.of(new MissingSourceDetector(source, Kind.FILES, hadFiles, files));
-        }
         long hadBytes =
                 Source.several(JobPlanner.input(before)).isEmpty()
                         ? before.totals().sourceBytes()
                         : 0;
+        return checkTotals(state, job, outcome, fileCount(before, source).orElseThrow(), hadBytes);
+    }
+
+    private static Optional<MissingSourceDetector> checkTotals(
+            ClusterState state, JobRecord job, Outcome outcome, long hadFiles, long hadBytes) {
+        String source = Source.place(JobPlanner.input(job));
+        long files = outcome.getFilesTotal();
+        if (hasShrunk(state, job, hadFiles, files) || files == 0 && hadFiles > 0) {
+            return Optional.of(new MissingSourceDetector(source, Kind.FILES, hadFiles, files));
+        }
         long bytes = outcome.getSourceBytes();
         return hadBytes >= MIN_SOURCE_BYTES && bytes < hadBytes / 10
                 ? Optional.of(new MissingSourceDetector(source, Kind.BYTES, hadBytes, bytes))
@@ -163,13 +219,9 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
             ClusterState state,
             JobRecord job,
             String source,
+            long had,
             long reportedCount,
             boolean resetsBaseline) {
-        long had =
-                earlierBackups(state, job.client())
-                        .flatMap(j -> fileCount(j, source).stream())
-                        .findFirst()
-                        .orElse(0L);
         if (reportedCount < 0 && reportedCount != EMPTY_SOURCE) {
             return Optional.of(new MissingSourceDetector(source, Kind.GONE, had, 0));
         }

@@ -11,6 +11,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class MissingSourceDetectorTest {
@@ -329,5 +331,20 @@ class MissingSourceDetectorTest {
         cluster.set(policy, Map.of("maxShrink", "100"));
         assertThat(next(4, "incremental", 1)).isEmpty();
         assertThat(next(5, "incremental", 0)).as("an empty one always warns").hasSize(1);
+    }
+
+    @Test
+    void theCatalogStandsInForJobsThatWereDropped() {
+        CatalogRecord before = end(ofBoth(1, "incremental"), 1000L, 20L).row().orElseThrow();
+        JobRecord next = ofBoth(2, "incremental");
+        assertThat(MissingSourceDetector.needsCatalog(cluster.state(), next)).isFalse();
+        assertThat(
+                        MissingSourceDetector.detectFromCatalog(
+                                cluster.state(), next, outcome(1000L, 9L), Stream.of(before)))
+                .containsExactly(new MissingSourceDetector("/srv/b", Kind.FILES, 20, 9));
+        assertThat(
+                        MissingSourceDetector.detectFromCatalog(
+                                cluster.state(), next, outcome(900L, 19L), Stream.of(before)))
+                .isEmpty();
     }
 }
