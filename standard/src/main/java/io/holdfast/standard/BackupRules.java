@@ -27,13 +27,20 @@ public record BackupRules(
         boolean oneFileSystem,
         boolean excludeCaches,
         Optional<Long> excludeLarger,
-        boolean snapshot,
+        Snapshots snapshot,
         Optional<String> runBefore,
         Optional<String> runAfter,
         Duration runLimit,
         Optional<Long> bandwidth,
         Optional<Long> quota,
         boolean system) {
+
+    /** Whether files are read from a snapshot. */
+    public enum Snapshots {
+        WHERE_POSSIBLE,
+        REQUIRED,
+        NEVER
+    }
 
     public static final String SYSTEM_KEY = "system";
 
@@ -70,14 +77,14 @@ public record BackupRules(
                     BANDWIDTH_KEY,
                     PolicyResource.QUOTA);
 
-    /** The defaults: no exclusions, snapshot, hooks or limits. */
+    /** The defaults: no exclusions, hooks or limits. */
     public static final BackupRules NONE =
             new BackupRules(
                     List.of(),
                     false,
                     false,
                     Optional.empty(),
-                    false,
+                    Snapshots.WHERE_POSSIBLE,
                     Optional.empty(),
                     Optional.empty(),
                     RUN_LIMIT,
@@ -128,7 +135,12 @@ public record BackupRules(
                 parseFlag(info, EXCLUDE_CACHES),
                 info.optional(EXCLUDE_LARGER)
                         .map(text -> info.parse(EXCLUDE_LARGER, text, ByteSize::parse)),
-                parseFlag(info, SNAPSHOT_KEY),
+                info.optional(SNAPSHOT_KEY)
+                        .map(_ ->
+                                parseFlag(info, SNAPSHOT_KEY)
+                                        ? Snapshots.REQUIRED
+                                        : Snapshots.NEVER)
+                        .orElse(Snapshots.WHERE_POSSIBLE),
                 info.optional(RUN_BEFORE),
                 info.optional(RUN_AFTER),
                 info.optional(RUN_LIMIT_KEY)
@@ -155,8 +167,8 @@ public record BackupRules(
             info.put(EXCLUDE_CACHES, "true");
         }
         excludeLarger.ifPresent(bytes -> info.put(EXCLUDE_LARGER, ByteSize.of(bytes)));
-        if (snapshot) {
-            info.put(SNAPSHOT_KEY, "true");
+        if (snapshot != Snapshots.WHERE_POSSIBLE) {
+            info.put(SNAPSHOT_KEY, Boolean.toString(snapshot == Snapshots.REQUIRED));
         }
         if (system) {
             info.put(SYSTEM_KEY, "true");

@@ -45,7 +45,7 @@ public enum JobKind {
         return this == BACKUP;
     }
 
-    /** Whether the policy's retention lock applies. Log backups are exempt, or every checkpoint would be kept. */
+    /** Whether stores enforce the policy's retention lock. Log backups have {@link WalSource#LOCK}. */
     public boolean isLockable() {
         return this == BACKUP || this == IMPORT;
     }

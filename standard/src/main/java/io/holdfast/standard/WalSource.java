@@ -21,6 +21,9 @@ public final class WalSource {
     /** The level of WAL shipping jobs, and the suffix of their backups' type. */
     public static final String LEVEL = "log";
 
+    /** The field with the policy's lock. Only the leader enforces it, since a store would keep every state between two backups. */
+    public static final String LOCK = "logLock";
+
     /** The optional field of a piece that holds its {@link Coverage}. */
     public static final String COVERS = "covers";
 

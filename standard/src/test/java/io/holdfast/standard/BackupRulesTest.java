@@ -63,7 +63,9 @@ class BackupRulesTest {
                                 "bandwidth",
                                 "500kB"));
         assertThat(rules.excludeLarger()).contains(2_000_000_000L);
-        assertThat(rules.snapshot()).isTrue();
+        assertThat(rules.snapshot()).isEqualTo(BackupRules.Snapshots.REQUIRED);
+        assertThat(read(Map.of("snapshot", "false")).snapshot())
+                .isEqualTo(BackupRules.Snapshots.NEVER);
         assertThat(rules.runLimit()).isEqualTo(Duration.ofMinutes(10));
         assertThat(rules.bandwidth()).contains(500_000L);
     }

@@ -34,7 +34,7 @@ class ResourceFieldsTest {
                                             true,
                                             true,
                                             Optional.of(1000L),
-                                            true,
+                                            BackupRules.Snapshots.NEVER,
                                             Optional.of("freeze"),
                                             Optional.of("thaw"),
                                             java.time.Duration.ofMinutes(5),

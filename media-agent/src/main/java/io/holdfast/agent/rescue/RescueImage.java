@@ -1,6 +1,7 @@
 package io.holdfast.agent.rescue;
 
 import com.google.common.io.Resources;
+import io.holdfast.agent.files.MountTable;
 import io.holdfast.agent.files.TreeRemoval;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -27,6 +28,10 @@ final class RescueImage {
 
     private static final Path LAYOUT = Path.of("/var/lib/rear/layout/disklayout.conf");
     private static final Duration SILENCE_LIMIT = Duration.ofHours(1);
+
+    /** Unmounts its arguments up to {@code --}, and runs the rest. */
+    private static final String UNMOUNT_SCRIPT =
+            "until [ \"$1\" = -- ]; do umount -l \"$1\"; shift; done; shift; exec \"$@\"";
 
     private final Path folder;
     private final Path settings;
@@ -59,18 +64,35 @@ final class RescueImage {
             if (!isCurrent(rear, monitor)) {
                 build(rear, monitor);
             }
+            for (Path point : notRecreated(read(LAYOUT), MountTable.read().localMountPoints())) {
+                monitor.say(
+                        point.toString(),
+                        "is backed up, but a rescue does not recreate its file system");
+            }
         } finally {
             TreeRemoval.remove(scratch);
         }
     }
 
-    private ExternalProgram rear(Path scratch) throws JobFailed {
+    private ExternalProgram rear(Path scratch) throws IOException {
         ExternalProgram rear = ExternalProgram.of("rear", "-c", settings.toString());
         try {
             var _ = rear.executable();
         } catch (JobFailed e) {
             throw new JobFailed(
                     "Relax-and-Recover is not installed on this client. Install its package rear");
+        }
+        // ReaR takes the first mount of each disk for its own, so it must not see a bind mount
+        // before that.
+        List<String> hidden =
+                MountTable.read().bindMountsListedFirst().stream().map(Path::toString).toList();
+        if (!hidden.isEmpty()) {
+            rear =
+                    ExternalProgram.of(
+                                    "rear",
+                                    List.of("unshare", "--mount", "sh", "-ec", UNMOUNT_SCRIPT, "-"))
+                            .and(hidden)
+                            .and("--", rear.executable().toString(), "-c", settings.toString());
         }
         return rear.withEnv("TMPDIR", scratch.toString())
                 .withEnv("HOME", "/root")
@@ -108,10 +130,28 @@ final class RescueImage {
                     "ReaR has not written %s. Remove OUTPUT and ISO_DIR from %s"
                             .formatted(image, settings.resolve("local.conf")));
         }
+        if (!notRecreated(read(LAYOUT), List.of(Path.of("/"))).isEmpty()) {
+            throw new JobFailed(
+                    "The rescue image would not recreate the root file system. If that is on multipath, put AUTOEXCLUDE_MULTIPATH=n and BOOT_OVER_SAN=y into "
+                            + settings.resolve("local.conf"));
+        }
         try (FileChannel written = FileChannel.open(image)) {
             written.force(true);
         }
         DurableFile.write(record, fingerprint().getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Returns the mount points that a layout of ReaR lacks, or has commented out. */
+    static List<Path> notRecreated(String layout, List<Path> mountPoints) {
+        List<String> recreated =
+                layout.lines()
+                        .map(line -> line.split(" ", 4))
+                        .filter(words ->
+                                words.length == 4
+                                        && List.of("fs", "btrfsmountedsubvol").contains(words[0]))
+                        .map(words -> words[2])
+                        .toList();
+        return mountPoints.stream().filter(point -> !recreated.contains(point.toString())).toList();
     }
 
     /**

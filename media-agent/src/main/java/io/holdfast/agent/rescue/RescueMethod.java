@@ -74,8 +74,12 @@ public final class RescueMethod implements StreamMethod {
             // ReaR would record the job's snapshots as part of the layout.
             @Override
             public void prepare(JobMonitor monitor) {
+                if (isPrepared) {
+                    return;
+                }
                 isPrepared = true;
                 try {
+                    MountTable.mountOnDemandDisks();
                     image.renew(monitor);
                 } catch (IOException e) {
                     failure = e;
@@ -84,9 +88,7 @@ public final class RescueMethod implements StreamMethod {
 
             @Override
             public void dumpTo(DumpWriter dump) throws IOException {
-                if (!isPrepared) {
-                    prepare(dump.monitor());
-                }
+                prepare(dump.monitor());
                 if (failure != null) {
                     throw failure;
                 }

@@ -346,4 +346,41 @@ class SnapshotMethodTest {
         assertThat(run(order(":snap", top.resolve("vol"))).outcome.getMessage())
                 .contains("read-only", "ReadWritePaths");
     }
+
+    private JobOrder.Builder unasked(Path source) {
+        JobOrder.Builder order = order("", source);
+        order.getBackupBuilder().setSnapshotIfPossible(true);
+        return order;
+    }
+
+    @Test
+    void byDefaultARunningDatabasesFolderIsReadFromASnapshot() throws Exception {
+        disk.sh("cd vol/db; echo 15 >PG_VERSION; echo 1 >postmaster.pid");
+        assertThat(run(order("", top.resolve("vol"))).outcome.getState())
+                .isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
+        Run backup = whole(unasked(top.resolve("vol")));
+        assertThat(backup.log.toString()).contains("is read from 1 snapshot");
+        assertThat(restored(backup).resolve("db/deep/b")).hasContent("1");
+        assertThat(disk.snapshots()).isEmpty();
+    }
+
+    @Test
+    void byDefaultWhatGetsNoSnapshotIsReadLive() throws Exception {
+        Path plain = Files.createDirectory(dir.resolve("plain"));
+        Files.writeString(plain.resolve("a"), "2");
+        assertThat(restored(whole(unasked(plain))).resolve("a")).hasContent("2");
+
+        disk.sh("echo 3 >other; mount --bind other vol/db/a");
+        try {
+            assertThat(restored(whole(unasked(top.resolve("vol")))).resolve("db/a"))
+                    .hasContent("3");
+        } finally {
+            disk.sh("umount vol/db/a");
+        }
+
+        disk.sh("rm -df .holdfast-snapshots; mkdir -m 777 .holdfast-snapshots");
+        Run backup = whole(unasked(top.resolve("vol")));
+        assertThat(backup.log.toString()).contains("is read without a snapshot");
+        assertThat(restored(backup).resolve("db/a")).hasContent("1");
+    }
 }

@@ -219,8 +219,7 @@ public enum EditableResourceType {
             optional(
                     "snapshot",
                     BOOLEAN_LABEL,
-                    "Back up from a snapshot; its folders must be on LVM or btrfs, or each backup"
-                            + " fails. The two programs below then run around the snapshot alone."),
+                    "true: a backup fails without a snapshot of LVM or btrfs, and the two programs below run around the snapshot alone. false: take none. Default: where possible."),
             optional(
                     "runBefore",
                     "PROGRAM",

@@ -177,7 +177,11 @@ public final class StreamBackup {
                                         backup.epoch(),
                                         backup.order()));
         return JobSnapshots.around(
-                (storage, monitor) -> addSourceResults(files.run(storage, monitor)),
+                (storage, monitor) -> {
+                    // The method for files may take snapshots unasked, which these must precede.
+                    dumpersBySource.values().forEach(dumper -> dumper.prepare(monitor));
+                    return addSourceResults(files.run(storage, monitor));
+                },
                 files instanceof Method.FromSnapshot snapshot
                         ? Optional.of(snapshot)
                         : Optional.empty(),

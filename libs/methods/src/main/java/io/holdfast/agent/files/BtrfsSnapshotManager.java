@@ -213,7 +213,7 @@ final class BtrfsSnapshotManager {
         }
         if (!problems.isEmpty()) {
             throw new IOException(
-                    "a snapshot may be left in %s of %s. The agent tries again when it starts, and before each snapshot, as long as it has the file %s"
+                    "a snapshot may be left in %s of %s. The agent tries again when it starts, as long as it has the file %s"
                             .formatted(SNAPSHOT_FOLDER, String.join(", ", problems), journal));
         }
         Files.deleteIfExists(journal);

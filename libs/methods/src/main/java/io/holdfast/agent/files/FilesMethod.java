@@ -43,6 +43,7 @@ public final class FilesMethod implements Method {
     private final Path cacheFolder;
     private final int workers;
     private final InstantSource clock;
+    private final OptionalSnapshots snapshots;
 
     /**
      * @param cacheFolder an existing folder for the file caches, directly in the agent's folder for data
@@ -53,6 +54,7 @@ public final class FilesMethod implements Method {
         this.cacheFolder = cacheFolder;
         this.workers = workers;
         this.clock = clock;
+        this.snapshots = new OptionalSnapshots(cacheFolder.resolveSibling(""));
     }
 
     @Override
@@ -93,6 +95,16 @@ public final class FilesMethod implements Method {
         BackupJob.Spec spec = spec(backup);
         Optional<UndoFolder> undo = undoFolder(backup.order().getUndoOf());
         return (storage, monitor) -> {
+            if (undo.isEmpty() && backup.order().getSnapshotIfPossible()) {
+                return outcome(
+                        snapshots.run(
+                                spec,
+                                clock,
+                                monitor,
+                                seen ->
+                                        new BackupJob(
+                                                spec, backup.keys(), storage, monitor, seen)));
+            }
             BackupJob job = new BackupJob(spec, backup.keys(), storage, monitor, clock);
             if (undo.isEmpty()) {
                 return outcome(job.run());
@@ -106,6 +118,10 @@ public final class FilesMethod implements Method {
     @Override
     public boolean savesFirst() {
         return true;
+    }
+
+    OptionalSnapshots optionalSnapshots() {
+        return snapshots;
     }
 
     private Path home() {

@@ -31,6 +31,14 @@ final class LocalFileSystems {
                                     text(PathBytes.of(point)).substring(1),
                                     reason + "; kept as empty folder"));
         }
+        // Restored as plain files, snapper's snapshots would share no blocks, and fill the disk.
+        for (Path point : mounts.localMountPoints()) {
+            if (mounts.typeOf(point).equals("btrfs")) {
+                local.reasonsByPoint.putIfAbsent(
+                        text(PathBytes.of(point.resolve(".snapshots"))).substring(1),
+                        "it has snapshots of btrfs; kept as empty folder");
+            }
+        }
         return local;
     }
 

@@ -188,6 +188,15 @@ public final class LvmSnapshots {
         }
     }
 
+    boolean isIntact() {
+        try {
+            requireIntact();
+            return true;
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
     /**
      * Removes the snapshots, if any.
      *
@@ -211,7 +220,7 @@ public final class LvmSnapshots {
             }
         } catch (IOException e) {
             throw new IOException(
-                    "an LVM snapshot %s-* may be left: %s. The agent tries again when it starts, and before each snapshot"
+                    "an LVM snapshot %s-* may be left: %s. The agent tries again when it starts"
                             .formatted(prefix, e.getMessage()),
                     e);
         }

@@ -4,12 +4,15 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -42,6 +45,48 @@ public final class MountTable {
     public static MountTable read() throws IOException {
         return parse(
                 Files.readString(Path.of("/proc/self/mountinfo"), StandardCharsets.ISO_8859_1));
+    }
+
+    /** Has systemd mount what it mounts on demand. While idle, such a disk is not in the table. */
+    public static void mountOnDemandDisks() throws IOException {
+        for (Path point : read().idleAutomounts()) {
+            try {
+                Files.newDirectoryStream(point).close();
+            } catch (IOException _) {
+                // Its disk is absent, which a backup logs.
+            }
+        }
+    }
+
+    List<Path> idleAutomounts() {
+        return mountsByPoint.values().stream()
+                .filter(mount ->
+                        mount.type().equals("autofs") && mount.source().equals("systemd-1"))
+                .map(Mount::point)
+                .filter(point -> !point.startsWith("/proc"))
+                .toList();
+    }
+
+    /** The mount points of the machine's local file systems. */
+    public List<Path> localMountPoints() {
+        return mountsByPoint.keySet().stream()
+                .filter(point -> whyNotLocal(point).isEmpty())
+                .toList();
+    }
+
+    /** The bind mounts that precede the original mount of their disk, as they may in a copied mount namespace. */
+    public List<Path> bindMountsListedFirst() {
+        Set<Path> local = Set.copyOf(localMountPoints());
+        Set<String> laterDisks = new HashSet<>();
+        List<Path> found = new ArrayList<>();
+        for (Mount mount : List.copyOf(mountsByPoint.values()).reversed()) {
+            if (local.contains(mount.point())) {
+                laterDisks.add(mount.device());
+            } else if (laterDisks.contains(mount.device())) {
+                found.add(mount.point());
+            }
+        }
+        return found;
     }
 
     /** See {@code proc_pid_mountinfo(5)}. */

@@ -36,6 +36,7 @@ public final class SnapshotMethod implements Method {
         this.journalFolder = journalFolder;
         this.clock = clock;
         removeLeftovers();
+        files.optionalSnapshots().removeLeftovers();
     }
 
     private void removeLeftovers() throws IOException {

@@ -20,7 +20,7 @@ import java.util.function.BiConsumer;
  */
 final class SnapshotView implements AutoCloseable {
     /** A view without snapshots, which reads the live tree. */
-    static final SnapshotView NONE = new SnapshotView(-1, new byte[0], () -> {});
+    static final SnapshotView NONE = new SnapshotView(-1, new byte[0], () -> {}, false);
 
     private static final byte[] ROOT_PATH = {};
     private static final byte[] DOT = {'.'};
@@ -29,6 +29,7 @@ final class SnapshotView implements AutoCloseable {
     private final int liveFd;
     private final byte[] singleFileName;
     private final Check check;
+    private final boolean isRequired;
     private final Map<ByteBuffer, Joint> jointsByPath = new ConcurrentHashMap<>();
 
     /** Maps each snapshot's device number to that of its live subvolume. */
@@ -57,8 +58,10 @@ final class SnapshotView implements AutoCloseable {
     /**
      * @param liveFd the open source folder, or the parent of a single-file source; closed with this view
      * @param singleFileName the name of a single-file source; otherwise empty
+     * @param isRequired whether what is read live merits a warning
      */
-    SnapshotView(int liveFd, byte[] singleFileName, Check check) {
+    SnapshotView(int liveFd, byte[] singleFileName, Check check, boolean isRequired) {
+        this.isRequired = isRequired;
         this.check = check;
         this.liveFd = liveFd;
         this.singleFileName = singleFileName;
@@ -187,11 +190,13 @@ final class SnapshotView implements AutoCloseable {
         long device = folder.stat.device();
         if (this == NONE
                 || isFrozen(folder)
+                || (!isRequired && !isJoint(path))
                 || folder.parent != null && folder.parent.stat.device() == device) {
             return;
         }
         // Boot partitions are rarely on LVM, and change only in an upgrade.
-        boolean isExpected = isSystem && PathBytes.text(path).matches("boot(/efi)?|efi");
+        boolean isExpected =
+                !isRequired || (isSystem && PathBytes.text(path).matches("boot(/efi)?|efi"));
         BiConsumer<byte[], String> report = isExpected ? monitor::info : monitor::warning;
         report.accept(
                 path,

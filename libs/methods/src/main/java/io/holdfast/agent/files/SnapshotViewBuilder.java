@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.TreeSet;
 
 /**
@@ -27,6 +28,7 @@ final class SnapshotViewBuilder {
     private static final byte[] ROOT_PATH = {};
 
     private final BackupJob.Spec spec;
+    private final boolean isRequired;
     private final BtrfsSnapshotManager snapshots;
     private final LvmSnapshots volumes;
     private final JobMonitor monitor;
@@ -50,9 +52,11 @@ final class SnapshotViewBuilder {
             Path source,
             BtrfsSnapshotManager snapshots,
             LvmSnapshots volumes,
-            JobMonitor monitor)
+            JobMonitor monitor,
+            boolean isRequired)
             throws IOException {
         this.spec = spec;
+        this.isRequired = isRequired;
         this.snapshots = snapshots;
         this.volumes = volumes;
         this.monitor = monitor;
@@ -70,7 +74,8 @@ final class SnapshotViewBuilder {
                 new SnapshotView(
                         SymlinkPolicy.openReal(PathBytes.of(base), Posix.O_DIRECTORY),
                         file,
-                        volumes::requireIntact);
+                        volumes::requireIntact,
+                        isRequired);
     }
 
     /**
@@ -86,16 +91,42 @@ final class SnapshotViewBuilder {
             LvmSnapshots volumes,
             JobMonitor monitor)
             throws IOException {
-        SnapshotViewBuilder builder =
-                new SnapshotViewBuilder(spec, source, snapshots, volumes, monitor);
+        return new SnapshotViewBuilder(spec, source, snapshots, volumes, monitor, true)
+                .buildOrClose();
+    }
+
+    /** Like {@link #build}, but a source that gets no snapshot is read live. Empty if there is no snapshot to read. */
+    static Optional<SnapshotView> buildIfPossible(
+            BackupJob.Spec spec,
+            Path source,
+            BtrfsSnapshotManager snapshots,
+            LvmSnapshots volumes,
+            JobMonitor monitor) {
         try {
-            builder.build();
-            return builder.view;
+            MountTable mounts = MountTable.read();
+            if (!canSnapshot(mounts, source)
+                    && mounts.mountPointsBelow(source).stream()
+                            .noneMatch(point -> canSnapshot(mounts, point))) {
+                return Optional.empty();
+            }
+            return Optional.of(
+                    new SnapshotViewBuilder(spec, source, snapshots, volumes, monitor, false)
+                            .buildOrClose());
+        } catch (IOException e) {
+            monitor.info(ROOT_PATH, "is read without a snapshot: " + ErrorText.of(e));
+            return Optional.empty();
+        }
+    }
+
+    private SnapshotView buildOrClose() throws IOException {
+        try {
+            build();
+            return view;
         } catch (IOException | RuntimeException e) {
-            builder.view.close();
+            view.close();
             throw e;
         } finally {
-            builder.snapshotFdByDevice.values().forEach(Posix::close);
+            snapshotFdByDevice.values().forEach(Posix::close);
         }
     }
 
@@ -111,6 +142,12 @@ final class SnapshotViewBuilder {
         for (Path point : mounts.mountPointsBelow(base)) {
             byte[] whole = PathBytes.of(point);
             byte[] path = Arrays.copyOfRange(whole, from, whole.length);
+            if (!isRequired
+                    && isBackedUp(path)
+                    && canSnapshot(point.resolveSibling(""))
+                    && !Files.isDirectory(point)) {
+                throw new IOException("no snapshot holds the file that is mounted at " + point);
+            }
             view.mapToLive(path, noSnapshotReason(point));
             pendingPaths.add(path);
         }
@@ -123,7 +160,7 @@ final class SnapshotViewBuilder {
             }
         }
         for (Map.Entry<Long, byte[]> home : sourceByDevice.entrySet()) {
-            if (!view.isFrozen(home.getKey())) {
+            if (isRequired && !view.isFrozen(home.getKey())) {
                 throw noSnapshotError(
                         home.getValue(), "it was moved, or is not a folder of a subvolume");
             }
@@ -146,7 +183,7 @@ final class SnapshotViewBuilder {
             }
             throw noSnapshotError(source, e.reason());
         }
-        if (!canSnapshot(absolute(source))) {
+        if (isRequired && !canSnapshot(absolute(source))) {
             throw noSnapshotError(
                     source,
                     noSnapshotReason(absolute(source))
@@ -211,7 +248,10 @@ final class SnapshotViewBuilder {
                 String reason =
                         e instanceof Posix.Failure failure ? failure.reason() : ErrorText.of(e);
                 if (source != null && (sources.leadsToInclude(path) || path.length == 0)) {
-                    throw noSnapshotError(source, reason);
+                    if (isRequired) {
+                        throw noSnapshotError(source, reason);
+                    }
+                    monitor.info(source, "is read without a snapshot: " + reason);
                 }
                 view.mapToLive(path, reason);
             }
@@ -294,7 +334,11 @@ final class SnapshotViewBuilder {
     }
 
     private boolean canSnapshot(Path path) {
-        return isBtrfs(path)
+        return canSnapshot(mounts, path);
+    }
+
+    private static boolean canSnapshot(MountTable mounts, Path path) {
+        return mounts.typeOf(path).equals("btrfs")
                 || mounts.mountOf(path)
                         .filter(mount -> mount.type().matches("ext[234]|xfs"))
                         .filter(mount -> LvmSnapshots.isLogicalVolume(mount.device()))
@@ -308,9 +352,11 @@ final class SnapshotViewBuilder {
                         .formatted(mounts.typeOf(path));
     }
 
-    private JobFailed noSnapshotError(byte[] source, String reason) {
-        return new JobFailed(
-                "No snapshot can be taken of %s, so nothing was backed up: %s"
-                        .formatted(absolute(source), reason));
+    private IOException noSnapshotError(byte[] source, String reason) {
+        return !isRequired
+                ? new IOException(absolute(source) + ": " + reason)
+                : new JobFailed(
+                        "No snapshot can be taken of %s, so nothing was backed up: %s"
+                                .formatted(absolute(source), reason));
     }
 }

@@ -3,6 +3,7 @@ package io.holdfast.agent.files;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,5 +63,26 @@ class LocalFileSystemsTest {
         assertThat(filter.notFound()).hasSize(1);
         assertThat(filter.includes(path("mnt/nfs/mine/file"))).isTrue();
         assertThat(filter.notFound()).isEmpty();
+    }
+
+    @Test
+    void idleDisksEarlyBindMountsAndSnapshotsAreFound() {
+        MountTable mounts =
+                MountTable.parse(
+                        """
+                        1 0 0:30 /@ / rw - btrfs /dev/sda2 rw
+                        2 1 0:30 /@snapshots /.snapshots rw - btrfs /dev/sda2 rw
+                        3 1 8:17 /mysql /var/lib/mysql rw - ext4 /dev/sdb1 rw
+                        4 1 8:17 / /data rw - ext4 /dev/sdb1 rw
+                        5 1 8:17 /www /var/www rw - ext4 /dev/sdb1 rw
+                        6 1 0:40 / /archive rw - autofs systemd-1 rw
+                        7 1 0:41 / /proc/sys/fs/binfmt_misc rw - autofs systemd-1 rw
+                        """);
+        assertThat(mounts.idleAutomounts()).containsExactly(Path.of("/archive"));
+        assertThat(mounts.bindMountsListedFirst()).containsExactly(Path.of("/var/lib/mysql"));
+        LocalFileSystems local = LocalFileSystems.of(mounts);
+        assertThat(local.contains(".snapshots/1/snapshot".getBytes(StandardCharsets.UTF_8)))
+                .isFalse();
+        assertThat(local.contains("data/.snapshots/1".getBytes(StandardCharsets.UTF_8))).isTrue();
     }
 }

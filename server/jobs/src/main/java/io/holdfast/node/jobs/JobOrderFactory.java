@@ -97,7 +97,12 @@ public final class JobOrderFactory {
                         .setExcludeCaches(rules.excludeCaches())
                         .setExcludeLarger(rules.excludeLarger().orElse(0L))
                         .setShipWal(client.shipWal())
-                        .setSnapshot(rules.snapshot() || pair.input().has(Source.SNAP))
+                        .setSnapshot(
+                                rules.snapshot() == BackupRules.Snapshots.REQUIRED
+                                        || pair.input().has(Source.SNAP))
+                        .setSnapshotIfPossible(
+                                rules.snapshot() == BackupRules.Snapshots.WHERE_POSSIBLE
+                                        && pair.input().param("device").isEmpty())
                         .setRunBefore(runsHooks ? rules.runBefore().orElse("") : "")
                         .setRunAfter(runsHooks ? rules.runAfter().orElse("") : "")
                         .setRunSeconds((int) rules.runLimit().toSeconds())

@@ -9,6 +9,7 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
@@ -28,6 +29,7 @@ import io.holdfast.standard.Source;
 import io.holdfast.standard.SourcePattern;
 import io.holdfast.standard.UndoCopy;
 import io.holdfast.standard.Uuid7;
+import io.holdfast.standard.WalSource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -112,7 +114,7 @@ public final class JobPlanner {
             UUID job,
             UUID piece) {
         List<Identifier.Param> read = new ArrayList<>();
-        if (client.view().rules().snapshot()) {
+        if (client.view().rules().snapshot() == BackupRules.Snapshots.REQUIRED) {
             read.add(SNAPSHOT_METHOD);
         }
         if (client.view().rules().oneFileSystem()) {
@@ -368,9 +370,12 @@ public final class JobPlanner {
         }
         ExpiryLockPlanner.lockOf(job.job())
                 .or(() -> Optional.of(policy.lock()))
-                .filter(lock -> lock.isPositive() && job.jobKind().isLockable())
-                .ifPresent(
-                        lock -> optional.put(PolicyResource.LOCK, Retention.of(lock).toString()));
+                .filter(lock ->
+                        lock.isPositive() && (job.jobKind().isLockable() || job.isLogShipping()))
+                .ifPresent(lock ->
+                        optional.put(
+                                job.isLogShipping() ? WalSource.LOCK : PolicyResource.LOCK,
+                                Retention.of(lock).toString()));
         List<String> parts = Source.several(pair.input());
         if (!parts.isEmpty()) {
             optional.put(CatalogRecord.SOURCES, String.join("\n", parts));
