@@ -121,7 +121,7 @@ class MachineInServiceIT {
                     dr::status,
                     status -> !status.members().stream().allMatch(StatusView.Member::reachable));
             dr.failover();
-            cluster.sh("echo at dr >source/f");
+            cluster.sh("echo at dr >source/new");
             dr.backup("crit", false);
             cluster.sh("echo cut off >source/f");
             cluster.holdfast.restrictedTo("l1").backup("crit", false);
@@ -129,7 +129,33 @@ class MachineInServiceIT {
         cluster.await(dr::reconcileReport, report -> report.state().equals("DONE"));
 
         assertThat(dr.pieces().getFirst().facts().label()).isEqualTo(BackupLabel.UNCONFIRMED);
-        assertThat(restored()).isEqualTo("at dr");
+        assertThat(restored()).isEqualTo("december");
+        assertThat(cluster.folder.resolve("restored0/new")).hasContent("at dr");
+    }
+
+    @Test
+    void aReplacedMachineIsUnconfirmedUntilItIsRestored() throws Exception {
+        cluster.processes.kill(List.of("agent-crit-local"));
+        cluster.sh("rm -r source/*; echo fresh >source/f");
+        cluster.says(
+                0,
+                "client",
+                "enrol",
+                "crit",
+                "--folder",
+                "--passphrase-file",
+                cluster.passphrase.toString());
+        cluster.launch.startAgent("crit-local-2");
+
+        cluster.holdfast.backup("crit", false);
+        assertThat(confirmCommands()).containsExactly("holdfast client confirm crit");
+        assertThat(restored()).isEqualTo("december");
+
+        restoreInPlace();
+        cluster.sh("echo january >source/f");
+        cluster.holdfast.backup("crit", false);
+        assertThat(confirmCommands()).isEmpty();
+        assertThat(restored()).isEqualTo("january");
     }
 
     @Test

@@ -181,6 +181,7 @@ final class LiveClient {
         commands.must("client", "enrol", name, "--folder", cluster.passphrase());
         enrolledAs = name;
         startAgent(Site.LOCAL);
+        commands.eventually("client", "confirm", name); // its disks have stayed
     }
 
     private void uninstall() throws Exception {

@@ -1,5 +1,6 @@
 package io.holdfast.node.merge;
 
+import com.google.common.collect.Sets;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.MachinesInService.Change;
@@ -44,7 +45,11 @@ final class MachineMerge {
                         .distinct()
                         .toList();
         return new MachinesInService(
-                        machines.client(), changes, machines.replicated(), machines.version())
+                        machines.client(),
+                        changes,
+                        Sets.union(read(ours).replacements(), machines.replacements()),
+                        machines.replicated(),
+                        machines.version())
                 .toResource();
     }
 

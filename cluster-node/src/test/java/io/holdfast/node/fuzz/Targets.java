@@ -450,7 +450,12 @@ final class Targets {
         text(
                 "knock",
                 JoinRequest::parse,
-                new JoinRequest(ID, token.proof(), "mark", EcKeys.generate(chance).getPublic())
+                new JoinRequest(
+                                ID,
+                                token.proof(),
+                                "mark",
+                                EcKeys.generate(chance).getPublic(),
+                                List.of())
                         .toJson());
         text("release", Release::parse, "0.2", "1.10.3");
         text(

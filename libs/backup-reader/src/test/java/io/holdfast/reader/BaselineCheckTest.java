@@ -22,24 +22,19 @@ class BaselineCheckTest {
 
     @ParameterizedTest
     @CsvSource({
-        // name:content:second, up to date, also where no change is allowed
-        "a:one:-9 b:two:-5, true, true",
-        "a:one:-99 b:two:7, true, true",
-        "a:one:-9 b:new:7, true, false",
-        "a:one:-9 b:old:-8, false, false",
-        "a:one:-9 b:old:-1, false, false",
-        "a:new:7, false, false",
-        "a:one:-9 b:two:-5 c:new:7, true, true",
-        "a:one:-9 b:two:-5 c:old:-7, false, false"
+        // name:content:second, up to date
+        "a:one:-9 b:two:-5, true",
+        "a:one:-99 b:two:7, true",
+        "a:one:-9 b:new:7, false",
+        "a:one:-9 b:old:-8, false",
+        "a:new:7, false",
+        "a:one:-9 b:two:-5 c:new:7, true",
+        "a:one:-9 b:two:-5 c:old:-7, false"
     })
-    void nothingMayBeMissingOrOlder(String files, boolean upToDate, boolean withoutChanges)
-            throws IOException {
+    void nothingMayBeMissingChangedOrOlder(String files, boolean upToDate) throws IOException {
         PieceReader baseline = piece(memory, "a:one:-9 b:two:-5");
-
-        assertThat(BaselineCheck.isUpToDate(baseline, piece(memory, files), "/srv", true))
+        assertThat(BaselineCheck.isUpToDate(baseline, piece(memory, files), "/srv"))
                 .isEqualTo(upToDate);
-        assertThat(BaselineCheck.isUpToDate(baseline, piece(memory, files), "/srv", false))
-                .isEqualTo(withoutChanges);
     }
 
     @Test

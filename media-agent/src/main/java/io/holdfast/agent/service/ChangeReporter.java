@@ -64,8 +64,7 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlierHeaders, List<Baseli
                                 monitor::checkCancelled);
                 PieceReader newer =
                         open(storage, monitor.committedPiece().orElseThrow(), monitor)) {
-            return BaselineCheck.isUpToDate(
-                    older, newer, baseline.getSource(), baseline.getAllowChanged());
+            return BaselineCheck.isUpToDate(older, newer, baseline.getSource());
         } catch (IOException | RuntimeException e) {
             monitor.say(
                     baseline.getSource(),

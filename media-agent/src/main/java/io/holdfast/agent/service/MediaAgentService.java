@@ -86,6 +86,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -426,9 +427,11 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     private DiscoverReply discover(String name) {
         DiscoverReply.Builder reply = DiscoverReply.newBuilder();
         try {
-            return methods.findByName(name).orElse(null) instanceof StreamMethod method
-                    ? reply.addAllNames(method.discover()).build()
-                    : reply.setProblem("This agent has no such method").build();
+            if (!(methods.findByName(name).orElse(null) instanceof StreamMethod method)) {
+                return reply.setProblem("This agent has no such method").build();
+            }
+            Map<String, String> ids = method.discover();
+            return reply.addAllNames(ids.keySet()).putAllIds(ids).build();
         } catch (IOException e) {
             return reply.setProblem(ErrorText.of(e)).build();
         }

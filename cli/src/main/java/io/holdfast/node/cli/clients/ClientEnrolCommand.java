@@ -45,7 +45,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "enrol",
         description = {
-            "Issue new join commands and a new secret for a client, after a revocation or an expired invitation. The old keys stay valid unless revoked.",
+            "Issue new join commands and a new secret for a client, after a revocation or an expired invitation. Once a new agent has joined, the one before it gets no job.",
             "With --site or --dr-address: for one agent only; the other is unaffected.",
             "Needs the passphrase, unless no agent of the client has ever joined and it has no backups."
         },

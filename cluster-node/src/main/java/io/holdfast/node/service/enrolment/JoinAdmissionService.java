@@ -10,6 +10,7 @@ import io.holdfast.node.init.Invitation;
 import io.holdfast.node.rest.JoinHandler;
 import io.holdfast.node.service.routing.InvitationStore;
 import io.holdfast.node.service.routing.LeaderRouter;
+import io.holdfast.node.state.MachinesInService;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.ClientResource;
@@ -17,6 +18,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
@@ -176,7 +178,16 @@ public final class JoinAdmissionService implements JoinHandler {
         Json.Builder answer = Json.object().put("parcel", invitation.field(Invitation.PAYLOAD_KEY));
         if (isAgent(invitation)) {
             VersionedResource client = client(invitation);
-            recordKeyCommand(invitation, client, request.key()).ifPresent(writes::add);
+            Optional<StateCommand> recordKey = recordKeyCommand(invitation, client, request.key());
+            Site site = Site.ofWord(invitation.field(Invitation.SITE_KEY));
+            // Before the key, so that no backup of the new machine can pass for the old one's.
+            if (recordKey.isPresent() && replacesMachine(client.resource(), site, request)) {
+                writes.add(
+                        MachinesInService.of(store.state(), client.resource().id())
+                                .withReplaced(site, Micros.now(clock))
+                                .toCommand());
+            }
+            recordKey.ifPresent(writes::add);
             write(writes);
             return answer.put(
                             "chain",
@@ -221,6 +232,12 @@ public final class JoinAdmissionService implements JoinHandler {
                 .resource(Json.of(subjectId(invitation)).view().uuid())
                 .filter(r -> r.resource().type() == Resource.Type.CLIENT)
                 .orElseThrow(() -> refusal("its client was removed"));
+    }
+
+    private static boolean replacesMachine(Resource client, Site site, JoinRequest request) {
+        return AgentPublicKey.of(client, site)
+                .filter(former -> !request.formerKeys().contains(JoinRequest.shortId(former.key())))
+                .isPresent();
     }
 
     /** Returns the command that records the agent's key, or empty if it is already recorded. */

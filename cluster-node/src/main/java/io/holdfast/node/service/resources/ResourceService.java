@@ -11,6 +11,7 @@ import io.holdfast.node.api.ResourceApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.health.BackupFreshness;
+import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.DomainKeyRules;
 import io.holdfast.node.init.Invitation;
@@ -24,6 +25,7 @@ import io.holdfast.node.schedule.BackupStartTimes;
 import io.holdfast.node.service.owners.RestoreTestVerdicts;
 import io.holdfast.node.service.routing.LeaderRouter;
 import io.holdfast.node.state.ApiErrors;
+import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
@@ -40,8 +42,10 @@ import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.GroupResource;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFields;
+import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -142,6 +146,7 @@ public record ResourceService(
                     });
         }
         AddressChainCheck.check(stateStore.state(), resource);
+        recordReplacedMachines(resource, view.version());
         return PendingDomainMoves.releaseWritten(
                         stateStore, List.of(write(resource, view.version())))
                 .getFirst();
@@ -213,6 +218,30 @@ public record ResourceService(
 
     private static Optional<Resource> findResource(ClusterState state, UUID id) {
         return state.resource(id).map(VersionedResource::resource);
+    }
+
+    /** An agent's folder that an operator has made anew may be for another machine. */
+    private void recordReplacedMachines(Resource next, long version) {
+        Optional<Resource> client =
+                stateStore
+                        .state()
+                        .resource(next.id())
+                        .filter(old ->
+                                old.resource().type() == Resource.Type.CLIENT
+                                        && old.version() == version)
+                        .map(VersionedResource::resource);
+        for (Site site : List.of(Site.LOCAL, Site.DR)) {
+            Optional<AgentPublicKey> former = client.flatMap(old -> AgentPublicKey.of(old, site));
+            if (former.isPresent()
+                    && AgentPublicKey.of(next, site)
+                            .filter(key -> !key.equals(former.get()))
+                            .isPresent()) {
+                stateStore.submit(
+                        MachinesInService.of(stateStore.state(), next.id())
+                                .withReplaced(site, Micros.now(clock))
+                                .toCommand());
+            }
+        }
     }
 
     private ResourceView write(Resource resource, long version) {

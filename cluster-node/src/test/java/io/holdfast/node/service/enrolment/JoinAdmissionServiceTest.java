@@ -8,6 +8,7 @@ import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.service.routing.InvitationStore;
+import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
@@ -87,7 +88,8 @@ class JoinAdmissionServiceTest {
                 with.invitation(),
                 with.proof(),
                 UUID.randomUUID().toString(),
-                EcKeys.generate(random).getPublic());
+                EcKeys.generate(random).getPublic(),
+                List.of());
     }
 
     private Invitation invite(String subject) {
@@ -139,7 +141,12 @@ class JoinAdmissionServiceTest {
         assertThat(AgentPublicKey.of(client(), Site.LOCAL))
                 .contains(new AgentPublicKey(MADE, first.key()));
         refused(
-                new JoinRequest(first.invitation(), first.proof(), "a key is public", first.key()),
+                new JoinRequest(
+                        first.invitation(),
+                        first.proof(),
+                        "a key is public",
+                        first.key(),
+                        List.of()),
                 "another machine");
         assertThat(alarms).hasSize(2);
         assertThatThrownBy(() -> door.completeJoin(knock(token)))
@@ -160,7 +167,8 @@ class JoinAdmissionServiceTest {
         refused(knock(guess), "is invalid");
         refused(knock(token(TestCluster.CRIT)), "is invalid");
         refused(
-                new JoinRequest(token.invitation(), invitation.verifier(), "", first.key()),
+                new JoinRequest(
+                        token.invitation(), invitation.verifier(), "", first.key(), List.of()),
                 "is invalid");
         assertThatThrownBy(() -> guess.open(invitation.field(Invitation.PAYLOAD_KEY)))
                 .isInstanceOf(FormatException.class);
@@ -210,5 +218,30 @@ class JoinAdmissionServiceTest {
         refused(first, "without the passphrase");
         put(bob);
         assertThat(door.claim(first, "here").view().entries()).containsOnlyKeys("parcel");
+    }
+
+    @Test
+    void onlyAMachineWithoutTheFormerKeyReplacesAnother() {
+        invite(AGENT);
+        door.claim(first, "here");
+        invite(AGENT);
+        JoinRequest same = knock(token);
+        door.claim(
+                new JoinRequest(
+                        same.invitation(),
+                        same.proof(),
+                        same.mark(),
+                        same.key(),
+                        List.of(JoinRequest.shortId(first.key()))),
+                "here");
+        assertThat(isInService()).isTrue();
+        invite(AGENT);
+        door.claim(knock(token), "there");
+        assertThat(isInService()).isFalse();
+    }
+
+    private boolean isInService() {
+        return MachinesInService.of(record.state(), TestCluster.CRIT)
+                .isInService("/srv", Site.LOCAL, Long.MAX_VALUE);
     }
 }

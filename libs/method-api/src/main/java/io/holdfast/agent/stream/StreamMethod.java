@@ -7,6 +7,7 @@ import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Source;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 
 /**
  * A method that stores its data as a few streams. Only such methods can be combined with other sources in one backup.
@@ -26,8 +27,8 @@ public interface StreamMethod extends Method {
     /** Validates a restore's output, and returns the loader for that target. */
     Loader load(Identifier output);
 
-    /** Returns the names that this machine has now, for the source {@code METHOD://*}. */
-    default List<String> discover() throws IOException {
+    /** Returns the names that this machine has now, for the source {@code METHOD://*}, each with a lasting id. */
+    default Map<String, String> discover() throws IOException {
         throw new IOException("Method " + name() + " cannot list its sources");
     }
 

@@ -21,6 +21,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** This machine's libvirt, through {@code virsh}, with the settings of {@code libvirt.conf} in the agent's folder. */
 final class LibvirtHost {
@@ -101,13 +102,14 @@ final class LibvirtHost {
     }
 
     /** The names of all guests, running or not, except those that Holdfast makes for a moment. */
-    List<String> guestNames() throws IOException {
+    Map<String, String> guestUuidsByName() throws IOException {
         return virsh("list", "--all", "--uuid", "--name")
                 .lines()
-                .filter(line -> !line.isBlank())
-                .map(line -> line.strip().replaceFirst("^\\S+ +", ""))
-                .filter(name -> !TEMPORARY_GUEST.matcher(name).matches())
-                .toList();
+                .map(line -> line.strip().split(" +", 2))
+                .filter(words -> words.length == 2 && !TEMPORARY_GUEST.matcher(words[1]).matches())
+                .collect(
+                        Collectors.toMap(
+                                words -> words[1], words -> words[0], (first, _) -> first));
     }
 
     /** The UUID of the guest of this name. {@code virsh} would take a name of digits for the id of another guest. */

@@ -78,15 +78,15 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
     }
 
     @Override
-    public List<String> discover() throws IOException {
-        return new LibvirtHost(home).guestNames();
+    public Map<String, String> discover() throws IOException {
+        return new LibvirtHost(home).guestUuidsByName();
     }
 
     /** A node leaves the pattern in a backup only if it could not replace it. */
     private Dumper failPattern(SourcePattern pattern) {
         return _ -> {
             throw new JobFailed(
-                    discover().stream().noneMatch(pattern::includes)
+                    discover().keySet().stream().noneMatch(pattern::includes)
                             ? "This host has no guest to back up. See: virsh list --all"
                             : "Not every guest is in this backup; the job's log says why");
         };

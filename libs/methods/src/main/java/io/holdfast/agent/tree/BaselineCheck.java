@@ -5,30 +5,26 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Source;
 import java.io.IOException;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
  * Decides from two manifests whether a source on this machine is at least as new as in the last backup of the client's other
- * machine. A missing file counts as outdated, since a deletion cannot be told from a file that never arrived.
+ * machine. A missing file counts as outdated, since a deletion cannot be told from a file that never arrived. So does
+ * a changed one, which may be an outdated file that was written to.
  */
 public final class BaselineCheck implements TreeDiff.Sink {
     private final long baselineMicros;
     private final boolean allowAdded;
-    private final boolean allowChanged;
 
     /** Aborts the comparison at the first outdated entry. */
     private static final class Behind extends IOException {}
 
-    private BaselineCheck(long baselineMicros, boolean allowAdded, boolean allowChanged) {
+    private BaselineCheck(long baselineMicros, boolean allowAdded) {
         this.baselineMicros = baselineMicros;
         this.allowAdded = allowAdded;
-        this.allowChanged = allowChanged;
     }
 
-    /** @param allowChanged whether files modified after the baseline may differ */
-    public static boolean isUpToDate(
-            PieceReader baseline, PieceReader current, String source, boolean allowChanged)
+    public static boolean isUpToDate(PieceReader baseline, PieceReader current, String source)
             throws IOException {
         Optional<ManifestEntry> before = entry(baseline, source);
         Optional<ManifestEntry> after = entry(current, source);
@@ -40,7 +36,7 @@ public final class BaselineCheck implements TreeDiff.Sink {
             return false;
         }
         long baselineMicros = baseline.header().record().backupTimeMicros();
-        BaselineCheck check = new BaselineCheck(baselineMicros, hasTimes, hasTimes && allowChanged);
+        BaselineCheck check = new BaselineCheck(baselineMicros, hasTimes);
         try {
             TreeDiff.compareManifests(baseline, before.get(), current, after.get(), check);
             return true;
@@ -64,18 +60,9 @@ public final class BaselineCheck implements TreeDiff.Sink {
         boolean isForward =
                 switch (change.kind()) {
                     case METADATA -> true;
-                    case REMOVED -> false;
+                    case REMOVED, CHANGED -> false;
                     // An older file may be one that the other machine has deleted.
                     case ADDED -> allowAdded && modified > baselineMicros;
-                    case CHANGED ->
-                            allowChanged
-                                    && modified
-                                            > Math.max(
-                                                    baselineMicros,
-                                                    Objects.requireNonNull(change.before())
-                                                            .attributes()
-                                                            .modified()
-                                                            .micros());
                 };
         if (!isForward) {
             throw new Behind();

@@ -4,6 +4,7 @@ import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.transport.pki.EcKeys;
@@ -16,6 +17,7 @@ import java.net.Proxy;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
@@ -55,6 +57,7 @@ public final class JoinClient {
     private final Consumer<String> notes;
     private final SSLContext tls;
     private final List<Endpoint> endpoints;
+    private final List<String> formerKeys;
 
     /**
      * Generates a key pair, or reuses the one from an interrupted attempt.
@@ -70,6 +73,7 @@ public final class JoinClient {
         if (!Files.isDirectory(folder)) {
             Files.createDirectories(folder);
         }
+        this.formerKeys = keysBelow(folder);
         this.pendingKeyFile =
                 folder.resolve(".joining-" + JoinToken.digest(token.proof()).substring(0, 16));
         if (Files.notExists(pendingKeyFile)) {
@@ -88,6 +92,23 @@ public final class JoinClient {
                 new KeyPair(
                         EcKeys.publicKey(stored.string("public")),
                         EcKeys.privateKey(stored.string("private")));
+    }
+
+    /** A folder whose certificate cannot be read counts as none. */
+    private static List<String> keysBelow(Path folder) throws IOException {
+        List<String> ids = new ArrayList<>();
+        try (DirectoryStream<Path> members = Files.newDirectoryStream(folder)) {
+            for (Path member : members) {
+                try {
+                    Pem.certificates(Files.readString(member.resolve("identity/cert.pem"))).stream()
+                            .limit(1)
+                            .forEach(own -> ids.add(JoinRequest.shortId(own.getPublicKey())));
+                } catch (IOException | FormatException _) {
+                    // Not a member's folder.
+                }
+            }
+        }
+        return ids.stream().limit(JoinRequest.MAX_FORMER_KEYS).toList();
     }
 
     /**
@@ -233,7 +254,8 @@ public final class JoinClient {
                         token.invitation(),
                         token.proof(),
                         JoinToken.digest("mark " + EcKeys.toBase64(keyPair.getPrivate())),
-                        keyPair.getPublic());
+                        keyPair.getPublic(),
+                        formerKeys);
         try (OutputStream out = call.getOutputStream()) {
             out.write(request.toJson().getBytes(StandardCharsets.UTF_8));
         }

@@ -4,6 +4,7 @@ import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.transport.pki.EcKeys;
 import java.security.PublicKey;
+import java.util.List;
 import java.util.UUID;
 
 /**
@@ -13,8 +14,13 @@ import java.util.UUID;
  * @param proof {@link JoinToken#proof}
  * @param mark a value known only to this client, which distinguishes a retry from a second use of the token
  * @param key the client's newly generated public key; an agent's is certified
+ * @param formerKeys the {@link #shortId}s of the keys of this machine's agents, which show that it replaces no other machine
  */
-public record JoinRequest(UUID invitation, String proof, String mark, PublicKey key) {
+public record JoinRequest(
+        UUID invitation, String proof, String mark, PublicKey key, List<String> formerKeys) {
+    /** Keeps a request within {@link #MAX_BYTES}. */
+    public static final int MAX_FORMER_KEYS = 50;
+
     /** The maximum size of a join request. */
     public static final int MAX_BYTES = 1024;
 
@@ -35,7 +41,10 @@ public record JoinRequest(UUID invitation, String proof, String mark, PublicKey 
                 json.uuid("invitation"),
                 json.string("proof"),
                 json.string("mark"),
-                EcKeys.publicKey(json.string("key")));
+                EcKeys.publicKey(json.string("key")),
+                json.optional("former")
+                        .map(ids -> List.of(ids.string().split(" ", -1)))
+                        .orElse(List.of()));
     }
 
     public String toJson() {
@@ -44,8 +53,13 @@ public record JoinRequest(UUID invitation, String proof, String mark, PublicKey 
                 .put("proof", proof)
                 .put("mark", mark)
                 .put("key", EcKeys.toBase64(key))
+                .put("former", String.join(" ", formerKeys))
                 .build()
                 .print();
+    }
+
+    public static String shortId(PublicKey key) {
+        return JoinToken.digest(EcKeys.toBase64(key)).substring(0, 8);
     }
 
     /** Returns the digest that identifies this joining machine in the cluster state. */

@@ -4,7 +4,6 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Endpoint;
-import java.security.PublicKey;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
@@ -31,7 +30,7 @@ public final class ChannelCache implements AutoCloseable {
             Endpoint endpoint,
             Set<String> roles,
             String id,
-            Optional<PublicKey> excludedKey,
+            Optional<ExpectedAgent> agent,
             Optional<Instant> revokedUntil) {}
 
     /** @param generation when the channel was last requested */
@@ -62,11 +61,10 @@ public final class ChannelCache implements AutoCloseable {
         return channel(endpoint, role, id, Optional.empty());
     }
 
-    /** Returns a channel to the peer with this role and id, unless its key is {@code excludedKey}. */
+    /** Returns a channel to the peer with this role and id, unless it is another agent than the expected one. */
     public ManagedChannel channel(
-            Endpoint endpoint, String role, String id, Optional<PublicKey> excludedKey) {
-        return channel(
-                new Key(endpoint, Set.of(role), id, excludedKey, revokedUntil(Set.of(role), id)));
+            Endpoint endpoint, String role, String id, Optional<ExpectedAgent> agent) {
+        return channel(new Key(endpoint, Set.of(role), id, agent, revokedUntil(Set.of(role), id)));
     }
 
     /** Returns a channel that accepts any peer with one of these roles, for callers that do not know its id. */
@@ -126,7 +124,7 @@ public final class ChannelCache implements AutoCloseable {
                         tls,
                         key.roles().iterator().next(),
                         key.id(),
-                        key.excludedKey(),
+                        key.agent(),
                         alarms);
     }
 

@@ -232,18 +232,18 @@ public final class GrpcTls {
         return channel(endpoint, tls, role, id, Optional.empty(), alarms);
     }
 
-    /** Returns a channel to the peer with this role and id, unless its key is {@code excludedKey}. */
+    /** Returns a channel to the peer with this role and id, unless it is another agent than the expected one. */
     public static ManagedChannel channel(
             Endpoint endpoint,
             TlsMaterial tls,
             String role,
             String id,
-            Optional<PublicKey> excludedKey,
+            Optional<ExpectedAgent> agent,
             SecurityAlarmSink alarms) {
         return channel(
                 endpoint,
                 tls,
-                tls.trustManager(role, (_, _) -> Optional.of(id), excludedKey, alarms),
+                tls.trustManager(role, (_, _) -> Optional.of(id), agent, alarms),
                 Set.of(role));
     }
 

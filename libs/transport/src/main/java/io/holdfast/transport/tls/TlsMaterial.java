@@ -314,14 +314,14 @@ public final class TlsMaterial {
     /**
      * Like {@link #trustManager(Set)} for one role, but also requires a dialled peer to have the expected id.
      *
-     * @param excludedKey rejects another peer with the same id: the client's agent at the other site
+     * @param agent rejects other peers with the same id
      * @param alarms notified of a mismatch. It blames the address rather than the responding peer, since the holder of the
      *     address can forward the connection to anyone
      */
     public X509ExtendedTrustManager trustManager(
             String role,
             ExpectedPeer expectedPeer,
-            Optional<PublicKey> excludedKey,
+            Optional<ExpectedAgent> agent,
             SecurityAlarmSink alarms) {
         Set<String> roles = Set.of(role);
         return new IdentityTrustManager((peers, dialled) -> {
@@ -330,18 +330,12 @@ public final class TlsMaterial {
                 return;
             }
             Optional<String> id = expectedPeer.idAt(dialled.getPeerHost(), dialled.getPeerPort());
-            boolean isTwin =
-                    excludedKey.filter(peers.getFirst().getPublicKey()::equals).isPresent();
-            if (id.isPresent() && (isTwin || !id.get().equals(peer.id()))) {
+            Optional<String> mismatch = agent.flatMap(meant -> meant.mismatch(peers.getFirst()));
+            if (id.isPresent() && (mismatch.isPresent() || !id.get().equals(peer.id()))) {
                 String address = dialled.getPeerHost() + ":" + dialled.getPeerPort();
                 String message =
                         "Refused %s%s: it answered at %s instead of %s %s. It has taken that address, or calls are being forwarded"
-                                .formatted(
-                                        peer,
-                                        isTwin ? " of the other site" : "",
-                                        address,
-                                        role,
-                                        id.get());
+                                .formatted(peer, mismatch.orElse(""), address, role, id.get());
                 alarms.raise("address " + address, SecurityAlarmSink.WRONG_IDENTITY, message);
                 throw new CertificateException(message);
             }

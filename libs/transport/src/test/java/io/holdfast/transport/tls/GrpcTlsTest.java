@@ -382,15 +382,27 @@ class GrpcTlsTest {
     }
 
     @Test
-    void aClientsAgentAtTheOtherSiteIsNotMeant() throws Exception {
+    void neitherTheOtherSitesAgentNorAReplacedOneIsMeant() throws Exception {
         TlsMaterial standIn = pki.member(PeerIdentity.AGENT_ROLE, "evil");
         Endpoint at = Endpoint.of("127.0.0.1", serve(standIn).port());
-        var twin = Optional.of(standIn.chain().getFirst().getPublicKey());
         TlsMaterial node = pki.member(PeerIdentity.NODE_ROLE, "l1");
+        var meant = node.chain().getFirst().getPublicKey();
+        var twin =
+                Optional.of(
+                        new ExpectedAgent(
+                                meant,
+                                Instant.EPOCH,
+                                Optional.of(standIn.chain().getFirst().getPublicKey())));
         try (ChannelCache cache = new ChannelCache(node)) {
             assertThat(refused(cache.channel(at, PeerIdentity.AGENT_ROLE, "evil", twin)))
                     .hasMessageContaining("/agent/evil of the other site");
-            var another = Optional.of(node.chain().getFirst().getPublicKey());
+            var later =
+                    Optional.of(
+                            new ExpectedAgent(
+                                    meant, Instant.now().plusSeconds(600), Optional.empty()));
+            assertThat(refused(cache.channel(at, PeerIdentity.AGENT_ROLE, "evil", later)))
+                    .hasMessageContaining("before its last enrolment");
+            var another = Optional.of(new ExpectedAgent(meant, Instant.EPOCH, Optional.empty()));
             assertThat(
                             describe(cache.channel(at, PeerIdentity.AGENT_ROLE, "evil", another))
                                     .getId())

@@ -39,12 +39,18 @@ public interface BackupHistory {
      *
      * @param machine DR for the stand-in
      * @param sinceMicros 0 if no other machine was in service before
+     * @param replacedMicros from when the site's backups are those of another machine
      */
-    record Service(Site machine, long sinceMicros) {
+    record Service(Site machine, long sinceMicros, long replacedMicros) {
+        public Service(Site machine, long sinceMicros) {
+            this(machine, sinceMicros, Long.MAX_VALUE);
+        }
+
         /** Backups of releases before 0.4 name no machine, and count for either. */
         boolean hasMade(StoredBackup backup) {
-            return !backup.facts().fields().containsKey(BackupFacts.MACHINE)
-                    || backup.facts().machine().equals(Optional.of(machine));
+            return backup.micros() < replacedMicros
+                    && (!backup.facts().fields().containsKey(BackupFacts.MACHINE)
+                            || backup.facts().machine().equals(Optional.of(machine)));
         }
 
         String machineName() {

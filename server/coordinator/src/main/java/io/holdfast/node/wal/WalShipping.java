@@ -211,12 +211,11 @@ public final class WalShipping {
     /** Whether another machine has entered service. The job then ends, because its WAL is confirmed only as a whole. */
     private boolean hasServiceChanged(ClusterState state, JobRecord job) {
         String source = WalJobRules.sourceOf(job);
-        Site now = machineInService(state, job.client(), source);
+        MachinesInService machines = MachinesInService.of(state, job.client());
         return JobMachine.isOnOtherMachine(job)
-                ? now == job.epoch().site()
-                : now
-                        != MachinesInService.of(state, job.client())
-                                .machineAt(source, job.openedMicros());
+                ? machineInService(state, job.client(), source) == job.epoch().site()
+                : !machines.lastChange(source, Moment.at(clock.instant()).micros())
+                        .equals(machines.lastChange(source, job.openedMicros()));
     }
 
     private Site machineInService(ClusterState state, UUID client, String source) {

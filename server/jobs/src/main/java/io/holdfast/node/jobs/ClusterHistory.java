@@ -11,7 +11,6 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.Micros;
-import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.time.Instant;
@@ -54,11 +53,14 @@ public record ClusterHistory(
 
     @Override
     public Optional<Service> serviceAt(String source, long micros) {
+        MachinesInService machines = MachinesInService.of(state, client);
         return Optional.of(
-                MachinesInService.of(state, client)
-                        .lastChange(source, micros)
-                        .map(change -> new Service(change.machine(), change.fromMicros()))
-                        .orElse(new Service(Site.LOCAL, 0)));
+                new Service(
+                        machines.machineAt(source, micros),
+                        machines.lastChange(source, micros)
+                                .map(MachinesInService.Change::fromMicros)
+                                .orElse(0L),
+                        machines.endOfService(source, micros)));
     }
 
     @Override

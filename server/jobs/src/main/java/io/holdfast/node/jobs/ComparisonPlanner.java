@@ -66,17 +66,10 @@ record ComparisonPlanner(StateQueries queries, NodeRpcClients rpcClients, JobRec
         for (ConfirmedBackups.Baseline baseline : baselines(unconfirmed)) {
             if (pieces.size() < MAX_BASELINES || pieces.contains(baseline.header())) {
                 pieces.add(baseline.header());
-                // On a machine that was behind, a newer file may be an outdated one that was
-                // written to.
-                boolean wasBehind =
-                        ownSinceTakeover.stream()
-                                .flatMap(job -> MissingSourceDetector.sources(job).stream())
-                                .anyMatch(
-                                        source -> ClientResource.overlap(baseline.path(), source));
+
                 order.addBaselinesBuilder()
                         .setSource(baseline.path())
-                        .setPieceHeader(WireCodec.bytes(baseline.header()))
-                        .setAllowChanged(!wasBehind);
+                        .setPieceHeader(WireCodec.bytes(baseline.header()));
             }
         }
         WireCodec.chunkIds(ticket.getPieces(), JobTickets.MAX_PIECES).forEach(pieces::remove);

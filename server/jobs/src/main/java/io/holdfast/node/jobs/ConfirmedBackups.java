@@ -7,6 +7,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.state.BackupFactsReader;
+import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.MergedCatalogReader;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
@@ -31,8 +32,10 @@ final class ConfirmedBackups {
     record Baseline(String path, ChunkId header, BackupFacts facts) {}
 
     private final List<Backup> newestFirst;
+    private final MachinesInService machines;
 
-    ConfirmedBackups(ClusterState state, Stream<CatalogRow> rows) {
+    ConfirmedBackups(ClusterState state, UUID client, Stream<CatalogRow> rows) {
+        machines = MachinesInService.of(state, client);
         newestFirst =
                 rows.map(row -> new Backup(row.header(), BackupFactsReader.of(state, row.record())))
                         .filter(backup -> !backup.facts().isLog() && !backup.facts().isEnding())
@@ -50,15 +53,20 @@ final class ConfirmedBackups {
                 new MergedCatalogReader(rpcClients, queries, queries.activeSite());
         return new ConfirmedBackups(
                 queries.state(),
+                client,
                 Stream.concat(
                         catalogs.history(client),
                         catalogs.rowsFromClusterState(CatalogFilter.all().withClient(client))));
     }
 
-    /** Returns the parts of a source whose last confirmed backup came from the client's other machine. */
+    /** Returns the parts of a source whose last confirmed backup came from the client's other machine, or from one that this has replaced. */
     List<Baseline> otherMachineBaselines(String source, Site machine) {
         return baselines(source).values().stream()
-                .filter(last -> !last.facts().isOf(machine))
+                .filter(last ->
+                        !last.facts().isOf(machine)
+                                || machines.firstReplacement(
+                                                last.path(), machine, last.facts().timeMicros())
+                                        != Long.MAX_VALUE)
                 .toList();
     }
 

@@ -4,12 +4,17 @@ import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.DiscoverReply;
 import io.holdfast.agent.proto.v1.DiscoverRequest;
 import io.holdfast.agent.proto.v1.LogLine;
+import io.holdfast.catalog.CatalogRow;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.GuestApi.GuestState;
+import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.MachinesInService;
+import io.holdfast.node.state.MergedCatalogReader;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
@@ -114,9 +119,39 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
             if (plan.guests().isStoredIn(queries.state())) {
                 return plan;
             }
+            for (String name : known.displacedIn(plan.guests())) {
+                holdLastBackup(known, name);
+            }
             stateStore.submitWhileLeading(plan.guests().toCommand(), UUID.randomUUID());
         }
         throw notRecorded();
+    }
+
+    /** Retention knows guests by name, so the backups of a namesake would displace those of a vanished guest. */
+    private void holdLastBackup(FoundGuests known, String name) throws InterruptedException {
+        StateQueries queries = stateStore.queries();
+        BackupQuery whole = BackupQuery.UNDATED.containing(known.sourceOf(name));
+        Optional<UUID> last =
+                new MergedCatalogReader(rpcClients, queries, queries.activeSite())
+                        .history(known.client().id())
+                        .filter(row -> {
+                            BackupFacts facts = BackupFactsReader.of(queries.state(), row.record());
+                            return whole.allows(facts)
+                                    && !facts.lacks().contains(known.sourceOf(name));
+                        })
+                        .map(CatalogRow::piece)
+                        .findFirst();
+        if (last.isPresent()) {
+            stateStore.submitWhileLeading(
+                    new StateCommand.HoldAdd(
+                            StateQueries.idOf("hold on guest " + name + " in " + last.get()),
+                            last,
+                            Optional.empty(),
+                            "system",
+                            "has the vanished guest %s, whose name another guest has taken"
+                                    .formatted(name)),
+                    UUID.randomUUID());
+        }
     }
 
     private static ApiException notRecorded() {
@@ -157,8 +192,8 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
                             known.names(GuestState.PRESENT).stream()
                                     .filter(name -> !found.contains(name))
                                     .filter(name ->
-                                            machines.machineAt(known.sourceOf(name), Long.MAX_VALUE)
-                                                    == machine)
+                                            machines.isInService(
+                                                    known.sourceOf(name), machine, Long.MAX_VALUE))
                                     .toList(),
                             GuestState.VANISHED);
         }
@@ -192,7 +227,7 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
                 break;
             }
         }
-        guests = guests.with(taken, GuestState.PRESENT);
+        guests = guests.with(taken, GuestState.PRESENT).withIds(reply.getIdsMap());
         int excess = Math.max(0, guests.statesByName().size() - MAX_REMEMBERED);
         guests = guests.without(guests.names(GuestState.RELEASED).stream().limit(excess).toList());
         return new Plan(

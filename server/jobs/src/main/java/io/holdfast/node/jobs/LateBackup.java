@@ -69,6 +69,7 @@ public record LateBackup(
         long until = InPlaceRestores.endMicros(backup);
         List<String> missed =
                 machines.unconfirmedSources(backup.sources(), machine, Long.MAX_VALUE).stream()
+                        .filter(source -> machines.machineAt(source, Long.MAX_VALUE) != machine)
                         .filter(source -> !machines.isReplicated(source))
                         .filter(source -> knownMicros(machines, source) < until)
                         .toList();

@@ -153,11 +153,23 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
                                 .unconfirmedSources(row))
                 .filter(sources -> !sources.isEmpty())
                 .map(sources ->
-                        "Unconfirmed: this machine (%s) is not known to have the current data of %s, so restores of that data skip this backup; see: holdfast status"
+                        "Unconfirmed: this machine (%s) is not known to have the current data of %s, so restores of that data skip this backup; see: holdfast status%s"
                                 .formatted(
                                         machine,
                                         AgentReportTruncator.truncateLine(
-                                                String.join(", ", sources))));
+                                                String.join(", ", sources)),
+                                        otherMachineJobNote(backup)));
+    }
+
+    /** Names the job that has backed up the machine in service just before this one. */
+    private String otherMachineJobNote(JobRecord backup) {
+        return jobsOfEpoch(backup)
+                .filter(job -> job.isLiveBackup() && !job.id().equals(backup.id()))
+                .findFirst()
+                .filter(JobMachine::isOnOtherMachine)
+                .map(job ->
+                        ". The machine in service has a job of its own: holdfast jobs " + job.id())
+                .orElse("");
     }
 
     /** The restores that have written the folders on which the PostgreSQL servers of a backup run. */
@@ -190,7 +202,8 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
                 MachinesInService next =
                         withJobMachineInService(
                                 stateStore.state(), job, sources, leftOut, fromMicros);
-                if (Set.copyOf(next.changes()).equals(Set.copyOf(machines.changes()))) {
+                if (Set.copyOf(next.changes()).equals(Set.copyOf(machines.changes()))
+                        && next.replacements().equals(machines.replacements())) {
                     return;
                 }
                 stateStore.submitWhileLeading(next.toCommand(), UUID.randomUUID());
@@ -231,9 +244,9 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
                         machine,
                         fromMicros,
                         source -> LateBackup.knownMicrosAfter(state, confirmingJob, source))
-                .withMachineInService(
+                .withMachineOutOfService(
                         excepted,
-                        machine.peer(),
+                        machine,
                         fromMicros + 1,
                         folder ->
                                 LateBackup.newestAvailableMicros(

@@ -1,6 +1,7 @@
 package io.holdfast.node.state;
 
 import io.holdfast.common.TerminalEscaper;
+import io.holdfast.common.Uuids;
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.GuestApi.GuestState;
@@ -19,6 +20,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
@@ -26,17 +28,20 @@ import java.util.stream.Stream;
  * by one, without asking its agent, gets them from {@link #expand}. Pure.
  *
  * @param statesByName also of guests that the pattern now leaves out
+ * @param idsByName the UUIDs with which they were last found, where known
  * @param version the stored resource's version
  */
 public record FoundGuests(
         Client client,
         SourcePattern pattern,
         SortedMap<String, GuestState> statesByName,
+        Map<String, UUID> idsByName,
         long version) {
     private static final int MAX_NAMED_IN_MESSAGE = 5;
 
     public FoundGuests {
         statesByName = Collections.unmodifiableSortedMap(new TreeMap<>(statesByName));
+        idsByName = Map.copyOf(idsByName);
     }
 
     /** Returns empty if the client has no pattern. */
@@ -52,13 +57,19 @@ public record FoundGuests(
                 .forEach(name -> states.put(name, GuestState.PRESENT));
         Optional<VersionedResource> stored =
                 state.resource(Resource.Type.FOUND_GUESTS, client.id().toString());
+        Map<String, UUID> ids = new TreeMap<>();
         stored.map(found -> found.resource().info())
                 .orElse(Map.of())
-                .forEach((name, word) -> states.put(name, GuestState.valueOf(word)));
+                .forEach((name, value) -> {
+                    List<String> words = List.of(value.split(" ", 2));
+                    states.put(name, GuestState.valueOf(words.getFirst()));
+                    Uuids.parse(words.getLast()).ifPresent(id -> ids.put(name, id));
+                });
         return new FoundGuests(
                 client,
                 pattern,
                 states,
+                ids,
                 stored.map(VersionedResource::version).orElse(StateCommand.MUST_NOT_EXIST));
     }
 
@@ -121,13 +132,33 @@ public record FoundGuests(
     public FoundGuests with(Collection<String> names, GuestState state) {
         NavigableMap<String, GuestState> next = new TreeMap<>(statesByName);
         names.forEach(name -> next.put(name, state));
-        return new FoundGuests(client, pattern, next, version);
+        return new FoundGuests(client, pattern, next, idsByName, version);
+    }
+
+    /** Records the UUIDs that an agent has reported. */
+    public FoundGuests withIds(Map<String, String> reported) {
+        Map<String, UUID> next = new TreeMap<>(idsByName);
+        statesByName
+                .keySet()
+                .forEach(name ->
+                        Uuids.parse(reported.getOrDefault(name, ""))
+                                .ifPresent(id -> next.put(name, id)));
+        return new FoundGuests(client, pattern, statesByName, next, version);
+    }
+
+    /** Returns the vanished guests whose backups are kept, and whose names other guests have in {@code next}. */
+    public List<String> displacedIn(FoundGuests next) {
+        return names(GuestState.VANISHED, GuestState.ACKNOWLEDGED).stream()
+                .filter(name ->
+                        idsByName.containsKey(name)
+                                && !idsByName.get(name).equals(next.idsByName.get(name)))
+                .toList();
     }
 
     public FoundGuests without(Collection<String> names) {
         NavigableMap<String, GuestState> next = new TreeMap<>(statesByName);
         names.forEach(next::remove);
-        return new FoundGuests(client, pattern, next, version);
+        return new FoundGuests(client, pattern, next, idsByName, version);
     }
 
     /** Whether the cluster state has exactly this value. */
@@ -151,7 +182,11 @@ public record FoundGuests(
 
     private Map<String, String> fields() {
         Map<String, String> fields = new TreeMap<>();
-        statesByName.forEach((name, state) -> fields.put(name, state.name()));
+        statesByName.forEach((name, state) ->
+                fields.put(
+                        name,
+                        state.name()
+                                + (idsByName.containsKey(name) ? " " + idsByName.get(name) : "")));
         return fields;
     }
 

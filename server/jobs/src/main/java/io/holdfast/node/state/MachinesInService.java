@@ -12,10 +12,12 @@ import io.holdfast.standard.WalSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
@@ -30,12 +32,21 @@ import java.util.stream.Stream;
  * backup, because a site that is cut off goes on backing up a machine that has been replaced.
  *
  * @param changes oldest first
+ * @param replacements when a site's machine gave way to another one, which is not in service until a later change
  * @param replicated the sources that their application replicates, so that the active site's machine always has their data
  * @param version the stored resource's version
  */
 public record MachinesInService(
-        UUID client, List<MachinesInService.Change> changes, Set<String> replicated, long version) {
+        UUID client,
+        List<MachinesInService.Change> changes,
+        Set<MachinesInService.Change> replacements,
+        Set<String> replicated,
+        long version) {
     private static final String REPLICATED_KEY = "replicated";
+    private static final String REPLACEMENTS_KEY = "replacements";
+
+    /** The source of a replacement that concerns all of a client's data. */
+    private static final String ALL_SOURCES = "*";
 
     /** The resource's field with the changes, one per line. */
     public static final String CHANGES_KEY = "changes";
@@ -60,6 +71,7 @@ public record MachinesInService(
 
     public MachinesInService {
         changes = changes.stream().sorted(Comparator.comparingLong(Change::fromMicros)).toList();
+        replacements = Set.copyOf(replacements);
         replicated = Collections.unmodifiableSet(new TreeSet<>(replicated));
     }
 
@@ -68,7 +80,11 @@ public record MachinesInService(
                 .map(stored -> of(stored.resource(), stored.version()))
                 .orElseGet(() ->
                         new MachinesInService(
-                                client, List.of(), Set.of(), StateCommand.MUST_NOT_EXIST));
+                                client,
+                                List.of(),
+                                Set.of(),
+                                Set.of(),
+                                StateCommand.MUST_NOT_EXIST));
     }
 
     /** Reads the result of {@link #toResource}. */
@@ -77,6 +93,10 @@ public record MachinesInService(
         return new MachinesInService(
                 resource.recordedClient(),
                 info.getOrDefault(CHANGES_KEY, "").lines().map(Change::parse).toList(),
+                info.getOrDefault(REPLACEMENTS_KEY, "")
+                        .lines()
+                        .map(Change::parse)
+                        .collect(Collectors.toSet()),
                 info.getOrDefault(REPLICATED_KEY, "").lines().collect(Collectors.toSet()),
                 version);
     }
@@ -92,12 +112,19 @@ public record MachinesInService(
     }
 
     public Resource toResource() {
-        Map<String, String> info =
-                Map.of(
-                        CHANGES_KEY,
-                        changes.stream().map(Change::serialize).collect(Collectors.joining("\n")),
-                        REPLICATED_KEY,
-                        String.join("\n", replicated));
+        Map<String, String> info = new TreeMap<>();
+        info.put(
+                CHANGES_KEY,
+                changes.stream().map(Change::serialize).collect(Collectors.joining("\n")));
+        info.put(REPLICATED_KEY, String.join("\n", replicated));
+        if (!replacements.isEmpty()) {
+            info.put(
+                    REPLACEMENTS_KEY,
+                    replacements.stream()
+                            .map(Change::serialize)
+                            .sorted()
+                            .collect(Collectors.joining("\n")));
+        }
         return StateResources.plain(
                 StateQueries.idOf("machines " + client),
                 client.toString(),
@@ -105,9 +132,31 @@ public record MachinesInService(
                 info);
     }
 
-    /** The machine that was in service for a source at a time. */
+    /** The site whose machine had last entered service for a source at a time. */
     public Site machineAt(String source, long micros) {
         return lastChange(source, micros).map(Change::machine).orElse(Site.LOCAL);
+    }
+
+    /** Whether the machine that a site had at a time was in service for a source. */
+    public boolean isInService(String source, Site machine, long micros) {
+        return machineAt(source, micros) == machine
+                && endOfService(source, micros) > Math.min(micros, Long.MAX_VALUE - 1);
+    }
+
+    /** When the machine that {@link #machineAt} names was replaced; {@link Long#MAX_VALUE} if it never was. */
+    public long endOfService(String source, long micros) {
+        long since = lastChange(source, micros).map(Change::fromMicros).orElse(0L);
+        return firstReplacement(source, machineAt(source, micros), since);
+    }
+
+    /** The first replacement of a site's machine after a time; {@link Long#MAX_VALUE} if there is none. */
+    public long firstReplacement(String source, Site machine, long afterMicros) {
+        return replacements.stream()
+                .filter(one -> one.machine() == machine && one.fromMicros() > afterMicros)
+                .filter(one -> one.source().equals(ALL_SOURCES) || isIn(source, one.source()))
+                .mapToLong(Change::fromMicros)
+                .min()
+                .orElse(Long.MAX_VALUE);
     }
 
     /** The change that was in force for a source at a time. */
@@ -122,13 +171,13 @@ public record MachinesInService(
         return sources.stream()
                 .filter(source -> !SourcePattern.isPattern(source)) // only its guests have data
                 .flatMap(source ->
-                        machineAt(source, micros) != machine
+                        !isInService(source, machine, micros)
                                 ? Stream.of(source)
-                                : changes.stream()
+                                : Stream.concat(changes.stream(), replacements.stream())
                                         .map(Change::source)
                                         .filter(part ->
                                                 isIn(part, source)
-                                                        && machineAt(part, micros) != machine))
+                                                        && !isInService(part, machine, micros)))
                 .distinct()
                 .toList();
     }
@@ -161,19 +210,59 @@ public record MachinesInService(
         next.removeIf(change ->
                 change.fromMicros() >= fromMicros
                         && sources.stream().anyMatch(source -> isIn(change.source(), source)));
-        MachinesInService kept = new MachinesInService(client, next, replicated, version);
+        MachinesInService kept =
+                new MachinesInService(client, next, replacements, replicated, version);
         for (String source : kept.unconfirmedSources(sources, machine, fromMicros)) {
             String server = serverOf(source);
             next.add(new Change(fromMicros, knownMicros.applyAsLong(server), machine, server));
         }
-        return new MachinesInService(client, next, replicated, version);
+        return new MachinesInService(client, next, replacements, replicated, version);
+    }
+
+    /** Records that another machine has taken the place of a site's. */
+    public MachinesInService withReplaced(Site machine, long micros) {
+        return withReplacement(new Change(micros, micros, machine, ALL_SOURCES));
+    }
+
+    private MachinesInService withReplacement(Change replacement) {
+        Set<Change> next = new HashSet<>(replacements);
+        next.add(replacement);
+        return new MachinesInService(client, changes, next, replicated, version);
+    }
+
+    /**
+     * Takes a machine out of service, in favour of its predecessor. Where that was the machine that it has replaced, none is in service.
+     *
+     * @param knownMicros gives {@link Change#knownMicros} for a source
+     */
+    public MachinesInService withMachineOutOfService(
+            List<String> sources,
+            Site machine,
+            long fromMicros,
+            ToLongFunction<String> knownMicros) {
+        MachinesInService next = this;
+        for (String source : sources) {
+            long before =
+                    isInService(source, machine, Long.MAX_VALUE)
+                            ? lastChange(source, Long.MAX_VALUE)
+                                    .map(change -> change.fromMicros() - 1)
+                                    .orElse(0L)
+                            : Long.MAX_VALUE;
+            next =
+                    machineAt(source, before) == machine && !isInService(source, machine, before)
+                            ? next.withReplacement(
+                                    new Change(fromMicros, fromMicros, machine, serverOf(source)))
+                            : next.withMachineInService(
+                                    List.of(source), machine.peer(), fromMicros, knownMicros);
+        }
+        return next;
     }
 
     /** Records whether the application replicates these sources. */
     public MachinesInService withReplicated(List<String> sources, boolean isReplicated) {
         Set<String> next = new TreeSet<>(replicated);
         sources.forEach(isReplicated ? next::add : next::remove);
-        return new MachinesInService(client, changes, next, version);
+        return new MachinesInService(client, changes, replacements, next, version);
     }
 
     /** Whether a source equals {@code parent} or is below it. A WAL source counts as its database server. */

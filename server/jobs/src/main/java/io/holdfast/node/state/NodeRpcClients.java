@@ -33,8 +33,10 @@ import io.holdfast.storage.client.StorageTarget;
 import io.holdfast.storage.client.StoredPiece;
 import io.holdfast.storage.service.GcClient;
 import io.holdfast.storage.service.PoolTaskClient;
+import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.tls.ChannelCache;
+import io.holdfast.transport.tls.ExpectedAgent;
 import io.holdfast.transport.tls.GrpcTls;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
@@ -43,7 +45,6 @@ import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.security.PublicKey;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collection;
@@ -127,7 +128,7 @@ public final class NodeRpcClients implements AutoCloseable {
                                 endpoint,
                                 PeerIdentity.AGENT_ROLE,
                                 client.toString(),
-                                otherAgentKey(endpoint, client)))
+                                expectedAgent(endpoint, client)))
                 .withMaxInboundMessageSize(MAX_AGENT_MESSAGE_BYTES);
     }
 
@@ -144,7 +145,7 @@ public final class NodeRpcClients implements AutoCloseable {
                 tls,
                 PeerIdentity.AGENT_ROLE,
                 client.toString(),
-                otherAgentKey(endpoint, client),
+                expectedAgent(endpoint, client),
                 alarms);
     }
 
@@ -190,7 +191,7 @@ public final class NodeRpcClients implements AutoCloseable {
                                 tls,
                                 PeerIdentity.AGENT_ROLE,
                                 client.toString(),
-                                otherAgentKey(endpoint, client),
+                                expectedAgent(endpoint, client),
                                 (_, _, _) -> {}),
                         deadline);
     }
@@ -211,25 +212,26 @@ public final class NodeRpcClients implements AutoCloseable {
     }
 
     /**
-     * The key of the client's other agent, which must not answer at this address. Both have the same name, so a compromised one
+     * The agent that must answer at this address. A client's agents all have the same name, so a compromised one
      * could relay its orders and have its files restored on the other machine.
      */
-    private Optional<PublicKey> otherAgentKey(Endpoint endpoint, UUID client) {
+    private Optional<ExpectedAgent> expectedAgent(Endpoint endpoint, UUID client) {
         ClusterState state = clusterState.get();
         return StateResources.find(state, Resource.Type.CLIENT, client)
-                .flatMap(resource -> otherAgentKey(resource, endpoint, state.epoch().site()));
+                .flatMap(resource -> expectedAgent(resource, endpoint, state.epoch().site()));
     }
 
-    static Optional<PublicKey> otherAgentKey(Resource client, Endpoint endpoint, Site active) {
+    static Optional<ExpectedAgent> expectedAgent(Resource client, Endpoint endpoint, Site active) {
         ClientResource view = ClientResource.of(client);
         boolean local = view.address().equals(endpoint);
         boolean dr = view.drAddress().equals(Optional.of(endpoint));
         Site meant = local == dr ? active : local ? Site.LOCAL : Site.DR;
         return AgentPublicKey.of(client, meant)
-                .flatMap(own ->
-                        AgentPublicKey.of(client, meant.peer())
-                                .map(AgentPublicKey::key)
-                                .filter(other -> !other.equals(own.key())));
+                .map(own ->
+                        new ExpectedAgent(
+                                own.key(),
+                                own.since().minus(CertificateAuthority.BACKDATE),
+                                AgentPublicKey.of(client, meant.peer()).map(AgentPublicKey::key)));
     }
 
     /** Drops the channels to an endpoint that have failed to connect, and would repeat that failure to the next caller. */

@@ -49,7 +49,7 @@ class ConfirmedBackupsTest {
         }
 
         assertThat(
-                        new ConfirmedBackups(cluster.state(), rows.stream())
+                        new ConfirmedBackups(cluster.state(), TestCluster.CRIT, rows.stream())
                                 .otherMachineBaselines("/srv", Site.DR).stream()
                                         .map(last -> last.path() + "@" + last.facts().timeMicros())
                                         .collect(Collectors.joining(" ")))

@@ -137,4 +137,22 @@ class GuestDiscoveryTest {
         assertThat(sources(find(Site.LOCAL, List.of("new")))).containsExactly("libvirt://new");
         assertThat(guests().statesByName()).hasSize(1_000);
     }
+
+    @Test
+    void aVanishedGuestIsDisplacedByANamesakeButNotByItself() {
+        Map<String, String> own = Map.of("a", TestCluster.pieceId(7).toString());
+        find(Site.LOCAL, List.of("a", "b"));
+        cluster.apply(guests().withIds(own).toCommand());
+        find(Site.LOCAL, List.of("b"));
+
+        assertThat(guests().displacedIn(guests().withIds(own))).isEmpty();
+        assertThat(
+                        guests().displacedIn(
+                                        guests().withIds(
+                                                        Map.of(
+                                                                "a",
+                                                                TestCluster.pieceId(8)
+                                                                        .toString()))))
+                .containsExactly("a");
+    }
 }

@@ -10,6 +10,7 @@ import java.security.KeyPairGenerator;
 import java.security.PublicKey;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Which of a client's two agents is not meant at an address. */
@@ -37,25 +38,27 @@ class NodeRpcClientsTest {
     @Test
     void theAddressSaysWhichSiteIsMeant() {
         Resource client = client(AWAY, Map.of(Site.LOCAL, local, Site.DR, dr));
-        assertThat(NodeRpcClients.otherAgentKey(client, HOME, Site.DR)).contains(dr);
-        assertThat(NodeRpcClients.otherAgentKey(client, AWAY, Site.LOCAL)).contains(local);
+        assertThat(twinKey(client, HOME, Site.DR)).contains(dr);
+        assertThat(twinKey(client, AWAY, Site.LOCAL)).contains(local);
     }
 
     @Test
     void ofAnyOtherAddressTheActiveSiteDoes() {
         Resource client = client(AWAY, Map.of(Site.LOCAL, local, Site.DR, dr));
         Endpoint mapped = Endpoint.parse("127.50.4.23:3456");
-        assertThat(NodeRpcClients.otherAgentKey(client, mapped, Site.LOCAL)).contains(dr);
-        assertThat(NodeRpcClients.otherAgentKey(client, mapped, Site.DR)).contains(local);
+        assertThat(twinKey(client, mapped, Site.LOCAL)).contains(dr);
+        assertThat(twinKey(client, mapped, Site.DR)).contains(local);
     }
 
     @Test
     void theOnlyAgentOfAClientIsNeverRefused() {
-        assertThat(
-                        NodeRpcClients.otherAgentKey(
-                                client(AWAY, Map.of(Site.LOCAL, local)), AWAY, Site.DR))
-                .isEmpty();
+        assertThat(twinKey(client(AWAY, Map.of(Site.LOCAL, local)), AWAY, Site.DR)).isEmpty();
         Resource same = client(AWAY, Map.of(Site.LOCAL, local, Site.DR, local));
-        assertThat(NodeRpcClients.otherAgentKey(same, AWAY, Site.DR)).isEmpty();
+        assertThat(twinKey(same, AWAY, Site.DR)).isEmpty();
+    }
+
+    private static Optional<PublicKey> twinKey(Resource client, Endpoint endpoint, Site active) {
+        return NodeRpcClients.expectedAgent(client, endpoint, active)
+                .flatMap(agent -> agent.twin().filter(twin -> !twin.equals(agent.key())));
     }
 }

@@ -112,7 +112,11 @@ class JoinServerTest {
         String body =
                 " ".repeat(padding)
                         + new JoinRequest(
-                                        id, token.proof(), "", PKI.issuing().root().getPublicKey())
+                                        id,
+                                        token.proof(),
+                                        "",
+                                        PKI.issuing().root().getPublicKey(),
+                                        List.of())
                                 .toJson();
         return call.replace("{id}", id.toString())
                 + " HTTP/1.1\r\nConnection: close\r\nContent-Length: "
