@@ -29,6 +29,7 @@ public final class LvmSnapshots {
     private static final long MIB = 1 << 20;
     private static final long MIN_WANTED_MIB = 1024;
     private static final long MIN_MIB = 16;
+    private static final int FULL_POOL_PERCENT = 80;
     private static final Duration PROGRAM_TIMEOUT = Duration.ofMinutes(10);
 
     /** The prefixes of the running backups. Shared, because files and disks have different methods. */
@@ -36,6 +37,7 @@ public final class LvmSnapshots {
 
     private final Path journalFolder;
     private final String prefix;
+    private boolean sparesFullPools;
     private final List<Taken> taken = new ArrayList<>();
 
     /** Each name is {@code GROUP/VOLUME}; the pool is empty for a thick volume. */
@@ -49,6 +51,12 @@ public final class LvmSnapshots {
     private LvmSnapshots(Path snapshotFolder, String prefix) {
         this.journalFolder = snapshotFolder.resolve("lvm");
         this.prefix = prefix;
+    }
+
+    /** Takes no snapshot in a thin pool that is nearly full: an overflow would stop the volume's own writes. */
+    LvmSnapshots sparingFullPools() {
+        sparesFullPools = true;
+        return this;
     }
 
     /** Whether the block device with this {@code MAJOR:MINOR} is a logical volume. */
@@ -106,6 +114,9 @@ public final class LvmSnapshots {
             throw new IOException(
                     "volume group %s has no free space for a snapshot. Extend it".formatted(group));
         }
+        if (isThin && sparesFullPools && isNearlyFull(next.pool())) {
+            throw new IOException("thin pool %s is nearly full".formatted(next.pool()));
+        }
         if (IN_USE.add(prefix)) {
             Files.createDirectories(journalFolder);
             DurableFile.syncParent(journalFolder);
@@ -128,6 +139,16 @@ public final class LvmSnapshots {
                                 ? " in its thin pool"
                                 : " with up to " + mib + " MiB for changes"));
         return Path.of("/dev", next.snapshot());
+    }
+
+    private static boolean isNearlyFull(String pool) throws IOException {
+        return report(
+                                "lv_name",
+                                "--select",
+                                "lv_full_name=%s && (data_percent>=%2$d || metadata_percent>=%2$d)"
+                                        .formatted(pool, FULL_POOL_PERCENT))
+                        .size()
+                == 1;
     }
 
     /** A thick snapshot gets a fifth of its volume, but leaves half of the free space to the next one. */

@@ -36,7 +36,7 @@ final class OptionalSnapshots {
             Function<InstantSource, BackupJob> jobs)
             throws IOException {
         Path source = BackupJob.resolveSource(spec, monitor);
-        LvmSnapshots volumes = new LvmSnapshots(journalFolder);
+        LvmSnapshots volumes = new LvmSnapshots(journalFolder).sparingFullPools();
         InstantSource then = InstantSource.fixed(clock.instant());
         try (Closer cleanup = Closer.create()) {
             cleanup.register(warning(monitor, () -> subvolumes.remove(spec.job())));
