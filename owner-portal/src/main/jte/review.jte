@@ -34,7 +34,7 @@
       @if(model.canStart() && step.overwritesFiles())<label class="choice"><input type="checkbox" name="overwrite" required><span>Overwrite them</span><small>What they hold now is saved first.</small></label>@endif
       <div class="row">
         @if(model.canStart())<button class="btn ${step.overwritesFiles() ? "danger" : "primary"}">${model.isTest() ? "Start the test" : model.isUndo() ? "Undo the restore" : step.buttonLabel()}</button>@endif
-        <a class="btn quiet" href="/systems/${model.system().id().toString()}/${model.isTest() ? "test" : "restore"}">Back</a>
+        <a class="btn quiet" href="/systems/${model.system().id().toString()}/${model.isTest() ? "test" : "restore"}${model.isUndo() ? "" : "?point=" + chosen.piece().piece()}">Back</a>
       </div>
     @endif
   </form>

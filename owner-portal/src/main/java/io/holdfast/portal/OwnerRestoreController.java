@@ -279,13 +279,17 @@ public class OwnerRestoreController {
                             .limit(PAGE_SIZE + 1)
                             .toList();
         } catch (ApiException e) {
-            if (e.kind() != ApiException.Kind.UNAVAILABLE) {
-                throw e;
-            }
-            // The whole backup may still be restorable to another system, through the stand-in.
             listingError =
-                    "Only the agent of %s can read the names of its files, and it does not answer."
-                            .formatted(c.system().name());
+                    switch (e.kind()) {
+                        case NOT_FOUND ->
+                                "This backup does not have that folder. Choose another backup, or go one folder up.";
+                        // The whole backup may still be restorable to another system, through the
+                        // stand-in.
+                        case UNAVAILABLE ->
+                                "Only the agent of %s can read the names of its files, and it does not answer."
+                                        .formatted(c.system().name());
+                        default -> throw e;
+                    };
         }
         return request.render(
                 "browse",

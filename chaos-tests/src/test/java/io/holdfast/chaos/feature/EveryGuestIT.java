@@ -122,6 +122,13 @@ class EveryGuestIT {
                 .containsExactly("libvirt://db?checkpoints:no", "libvirt://web");
         assertThat(newest().optional()).containsKey("partial");
 
+        host.sh("virsh undefine db --checkpoints-metadata");
+        sources(some);
+        run(6, "backup", "crit");
+        define(host, "db");
+        run(0, "backup", "crit");
+        assertThat(run(0, "hold", "list")).contains("vanished guest db");
+
         define(host, "it&apos;s");
         assertThat(run(6, "backup", "crit")).contains("it's", "cannot be used");
         assertThat(newest().optional()).containsEntry("lacks", some);
@@ -139,6 +146,7 @@ class EveryGuestIT {
     void theGuestsAreWarmedRecoveredAtDrAndMovedHome() throws Exception {
         start(new SmallCluster());
         define(host, "web");
+        host.sh("virsh start web");
         sources("libvirt://web");
         run(0, "backup", "crit");
         sources(ALL);
@@ -148,6 +156,7 @@ class EveryGuestIT {
         run(0, "client", "set", "crit", "--warm", "--yes");
         define(host, "db");
         run(0, "backup", "crit");
+        host.sh("virsh destroy web");
         StatusView warm =
                 cluster.awaitStatus(s ->
                         s.warm().stream()
@@ -164,8 +173,11 @@ class EveryGuestIT {
                 .doesNotContain("vanished");
 
         runPlan();
-        assertThat(standIn.sh("virsh list --name").lines()).containsExactlyInAnyOrder("db", "web");
+        assertThat(standIn.sh("virsh list --name").lines())
+                .as("db was off in every backup")
+                .containsExactly("web");
         define(standIn, "new");
+        standIn.sh("virsh start new");
         run(4, "backup", "crit");
         assertThat(newest().sources())
                 .containsExactly("libvirt://db", "libvirt://new", "libvirt://web");
@@ -175,10 +187,10 @@ class EveryGuestIT {
         cluster.launch.startAgent("crit-local");
         cluster.awaitStatus(s -> s.replication().equals("SYNC") && s.unprotectedPieces() == 0);
         // These guests have no system that could shut down.
-        standIn.sh("virsh destroy db; virsh destroy web");
+        standIn.sh("virsh destroy new; virsh destroy web");
         runPlan("--to", "local");
-        assertThat(host.sh("virsh list --name").lines())
-                .containsExactlyInAnyOrder("db", "new", "web");
+        assertThat(host.sh("virsh list --name").lines()).containsExactlyInAnyOrder("new", "web");
+        assertThat(host.sh("virsh list --inactive --name").lines()).containsExactly("db");
         run(0, "backup", "crit");
         run(
                 0,

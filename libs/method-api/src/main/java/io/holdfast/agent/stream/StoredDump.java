@@ -577,4 +577,8 @@ public final class StoredDump {
             nextChunkIndex = end;
         }
     }
+
+    public boolean isByPlan() {
+        return order.getByPlan();
+    }
 }

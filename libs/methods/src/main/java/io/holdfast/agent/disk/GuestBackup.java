@@ -83,6 +83,7 @@ final class GuestBackup {
             }
         }
         if (live.value("@id").isEmpty()) {
+            DormantGuests.noteShutOff(dump);
             readShutOff(disks);
             // No later backup can build on a checkpoint from before this one.
             new GuestCheckpoints(host, uuid, trackableImages(disks), monitor).removeAllOffline();

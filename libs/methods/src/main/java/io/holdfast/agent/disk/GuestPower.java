@@ -74,7 +74,7 @@ public final class GuestPower {
     }
 
     /**
-     * Starts a guest unless it runs.
+     * Starts a guest unless it runs, or is one of the {@link DormantGuests}.
      *
      * @param home the agent's folder
      * @throws JobFailed if there is no such guest, or it is paused or cannot start
@@ -82,6 +82,12 @@ public final class GuestPower {
     public static void start(Path home, String name, JobMonitor monitor) throws IOException {
         LibvirtHost host = new LibvirtHost(home);
         String uuid = host.requireGuestUuid(name);
+        DormantGuests dormant = new DormantGuests(home);
+        if (!host.isActive(uuid) && dormant.contains(name)) {
+            monitor.say("libvirt", "guest " + name + " stays shut off, as it was");
+            return;
+        }
+        dormant.record(name, false);
         if (!host.isActive(uuid)) {
             host.virsh("start", uuid);
             noteStart(uuid);

@@ -122,7 +122,8 @@ record GuestRestore(
     /** @param output has the flags */
     String run(Identifier output) throws IOException {
         boolean defineGuest = !output.has(NO_DEFINE_FLAG);
-        boolean start = Flag.START.isIn(output);
+        boolean staysOff = DormantGuests.staysOff(stored);
+        boolean start = Flag.START.isIn(output) && !staysOff;
         stored.requireTrusted("A guest's definition can give it any file or device of its host");
         GuestDefinition guest = definition(stored);
         Optional<String> existing = host.findGuestUuid(name);
@@ -165,6 +166,7 @@ record GuestRestore(
             } else {
                 warm.discard();
             }
+            new DormantGuests(home).record(name, staysOff);
             if (start) {
                 start(guest.value("uuid"), images);
             }
@@ -176,7 +178,7 @@ record GuestRestore(
                         !defineGuest
                                 ? "restored but not defined"
                                 : existing.isPresent() ? "replaced" : "restored",
-                        start ? " and started" : "",
+                        start ? " and started" : staysOff ? " and left shut off, as it was" : "",
                         folder,
                         origin == DiskOrigin.WARM_COPY
                                 ? ". They were its warm copy; " + warm.summary()

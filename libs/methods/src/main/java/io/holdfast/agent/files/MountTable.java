@@ -2,6 +2,7 @@ package io.holdfast.agent.files;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,8 +51,8 @@ public final class MountTable {
     /** Has systemd mount what it mounts on demand. While idle, such a disk is not in the table. */
     public static void mountOnDemandDisks() throws IOException {
         for (Path point : read().idleAutomounts()) {
-            try {
-                Files.newDirectoryStream(point).close();
+            try (DirectoryStream<Path> _ = Files.newDirectoryStream(point)) {
+                // Opening it is all that it takes.
             } catch (IOException _) {
                 // Its disk is absent, which a backup logs.
             }

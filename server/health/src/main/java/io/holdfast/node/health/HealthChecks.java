@@ -344,8 +344,11 @@ public final class HealthChecks {
                                 new Need(
                                         "returned",
                                         "site " + f.site().word(),
-                                        "Site %s returned with %s changed resources; before failback, review them (holdfast reconcile) and sign"
-                                                .formatted(f.site().word(), f.resources()),
+                                        "Site %s returned with %s; before failback, review them (holdfast reconcile) and sign"
+                                                .formatted(
+                                                        f.site().word(),
+                                                        Counts.of(
+                                                                f.resources(), "changed resource")),
                                         "holdfast reconcile sign"));
                 case Fact.Damage f ->
                         needs.add(

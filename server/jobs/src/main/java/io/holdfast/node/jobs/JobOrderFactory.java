@@ -195,6 +195,7 @@ public final class JobOrderFactory {
                                 NamedSourcePlanner.isCrossMachineRestore(
                                         row, job, JobPlanner.clientOf(queries, job).view()))
                         .addAllOwnSource(NamedSourcePlanner.ownDatabasesAtTarget(queries, row, job))
+                        .setByPlan(pair.input().param(RestoreSpec.SOURCE_PARAM).isPresent())
                         .setDryRun(spec.has(Flag.DRY_RUN));
         restore.setTrusted(
                 spec.has(Flag.TRUSTED) && (!restore.getRevoked() || spec.has(Flag.THOUGH_REVOKED)));
