@@ -50,6 +50,22 @@ class DatabaseUndoIT extends DatabaseServers {
     }
 
     @Test
+    void aViewThatADroppedTableHasBrokenDoesNotStopTheRestore() throws Exception {
+        maria("", "CREATE DATABASE garage");
+        maria("garage", "CREATE TABLE bills (x int); CREATE VIEW owed AS SELECT x FROM bills");
+        Backup backup = client.backup("mariadb://garage").complete();
+        maria(
+                "garage",
+                "DROP TABLE bills; CREATE TABLE later AS SELECT 5 AS x; CREATE VIEW whole AS SELECT x FROM later");
+
+        UndoableRestore restore = UndoableRestore.of(client, backup, "mariadb://garage");
+        assertThat(maria("garage", "SELECT count(*) FROM owed")).isEqualTo("0");
+        restore.undo();
+        assertThat(maria("garage", "SELECT x FROM whole")).isEqualTo("5");
+        maria("", "DROP DATABASE garage");
+    }
+
+    @Test
     void aProgram() throws Exception {
         client.program("agent/exec/own/backup", "sqlite3 %s/own.db .dump".formatted(client.dir));
         client.program(

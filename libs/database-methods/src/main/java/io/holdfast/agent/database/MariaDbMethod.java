@@ -4,6 +4,7 @@ import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.ExternalProgram;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Identifier;
@@ -12,8 +13,10 @@ import io.holdfast.transport.wire.RpcErrors;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -26,12 +29,21 @@ import java.util.UUID;
  */
 record MariaDbMethod(String name, String version, Path home) implements StreamMethod {
     static final String DUMP_FILE = "dump.sql";
+    private static final String BROKEN_VIEWS_FILE = "broken-views.sql";
     private static final int HEAD_BYTES = 1 << 14;
 
     private static final String NON_TRANSACTIONAL_QUERY =
             """
             SELECT HEX(table_name) FROM information_schema.tables t JOIN information_schema.engines e ON t.engine = e.engine
             WHERE table_schema = DATABASE() AND e.transactions <> 'YES' LIMIT 1\
+            """;
+
+    /** The server puts the error in place of the comment {@code VIEW}. */
+    private static final String BROKEN_VIEWS_QUERY =
+            """
+            SELECT HEX(t.table_name), HEX(v.view_definition) FROM information_schema.tables t
+            JOIN information_schema.views v ON BINARY v.table_name = t.table_name AND v.table_schema = DATABASE()
+            WHERE t.table_schema = DATABASE() AND t.table_comment <> 'VIEW'\
             """;
 
     @Override
@@ -172,7 +184,18 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         boolean lockTables = !unsafe.isEmpty();
         String position =
                 storeDump(
-                        openDump(server, database, lockTables, logs.isPresent(), monitor),
+                        openDump(
+                                server,
+                                server.dumpCommand()
+                                        .and(
+                                                dump.isUndoCopy()
+                                                        ? setBrokenViewsAside(
+                                                                server, database, dump)
+                                                        : List.of()),
+                                database,
+                                lockTables,
+                                logs.isPresent(),
+                                monitor),
                         logs,
                         dump);
         if (logs.isEmpty()) {
@@ -183,6 +206,33 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 position,
                 () -> server.sql(monitor, "SELECT UNIX_TIMESTAMP()"),
                 (from, into) -> logs.get().addLogsSince(database, from, into));
+    }
+
+    /**
+     * A dropped table is the usual reason for a restore, and breaks its views. No server would load those, so the undo copy has only
+     * their text. Returns the dump program's options that omit them.
+     */
+    private static List<String> setBrokenViewsAside(
+            MariaDbClientRunner server, String database, DumpWriter dump) throws IOException {
+        List<String> options = new ArrayList<>();
+        StringBuilder text = new StringBuilder();
+        for (List<String> view : server.queryRows(dump.monitor(), database, BROKEN_VIEWS_QUERY)) {
+            options.add("--ignore-table=" + database + "." + view.getFirst());
+            text.append(
+                    "CREATE VIEW %s AS %s;\n"
+                            .formatted(
+                                    MariaDbClientRunner.quoteIdentifier(view.getFirst()),
+                                    view.getLast()));
+            dump.monitor()
+                    .say(
+                            database,
+                            "view %s is broken, so an undo does not create it; its text is in %s"
+                                    .formatted(view.getFirst(), BROKEN_VIEWS_FILE));
+        }
+        if (!options.isEmpty()) {
+            dump.add(BROKEN_VIEWS_FILE, text.toString().getBytes(StandardCharsets.UTF_8));
+        }
+        return options;
     }
 
     /**
@@ -205,6 +255,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
 
     private static InputStream openDump(
             MariaDbClientRunner server,
+            ExternalProgram program,
             String database,
             boolean lockTables,
             boolean hasLogs,
@@ -215,11 +266,11 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         if (wouldLockServer || MariaDbTable.mayBeInexact(server, database, monitor)) {
             List<MariaDbTable> tables = MariaDbTable.listAll(server, database, monitor);
             if (wouldLockServer || tables.stream().anyMatch(MariaDbTable::isInexact)) {
-                return MariaDbRowDumper.open(server, database, tables, lockTables, monitor);
+                return MariaDbRowDumper.open(
+                        server, program, database, tables, lockTables, monitor);
             }
         }
-        return server.dumpCommand()
-                .and(
+        return program.and(
                         "--routines",
                         "--events",
                         "--triggers",

@@ -75,6 +75,7 @@ final class MariaDbRowDumper extends BlockInputStream {
      */
     static InputStream open(
             MariaDbClientRunner server,
+            ExternalProgram program,
             String database,
             List<MariaDbTable> tables,
             boolean lockTables,
@@ -93,7 +94,7 @@ final class MariaDbRowDumper extends BlockInputStream {
         try {
             rows.out.append(rows.readLogPosition());
             // Dumped after the snapshot began, so that no sequence lags behind the rows.
-            ExternalProgram dumper = server.dumpCommand().and("--no-data", "--skip-lock-tables");
+            ExternalProgram dumper = program.and("--no-data", "--skip-lock-tables");
             ExternalProgram before = dumper.and("--routines", "--skip-triggers");
             ExternalProgram after = dumper.and("--no-create-info", "--triggers", "--events");
             rows.out.append(definitions(before, database, monitor));
