@@ -38,12 +38,11 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             WHERE table_schema = DATABASE() AND e.transactions <> 'YES' LIMIT 1\
             """;
 
-    /** The server puts the error in place of the comment {@code VIEW}. */
+    /** The server lists no columns of a view that it cannot open. */
     private static final String BROKEN_VIEWS_QUERY =
             """
-            SELECT HEX(t.table_name), HEX(v.view_definition) FROM information_schema.tables t
-            JOIN information_schema.views v ON BINARY v.table_name = t.table_name AND v.table_schema = DATABASE()
-            WHERE t.table_schema = DATABASE() AND t.table_comment <> 'VIEW'\
+            SELECT HEX(table_name), HEX(view_definition) FROM information_schema.views WHERE table_schema = DATABASE()
+            AND BINARY table_name NOT IN (SELECT table_name FROM information_schema.columns WHERE table_schema = DATABASE())\
             """;
 
     @Override
