@@ -148,6 +148,7 @@ class MachineInServiceIT {
         cluster.launch.startAgent("crit-local-2");
 
         cluster.holdfast.backup("crit", false);
+        assertThat(cluster.says(0, "backups")).doesNotContain("stand-in");
         assertThat(confirmCommands()).containsExactly("holdfast client confirm crit");
         assertThat(restored()).isEqualTo("december");
 

@@ -74,7 +74,9 @@ final class FailoverPrinter {
 
     static String format(LossLedgerView view) {
         boolean noFailover = view.epoch() == null && view.unknownSince() == null;
-        return noFailover && view.entries().isEmpty() ? "Loss ledger: empty\n" : formatLosses(view);
+        return noFailover && view.entries().isEmpty()
+                ? "Loss ledger: empty, since there was no failover. What one would lose: holdfast failover --dry-run\n"
+                : formatLosses(view);
     }
 
     /** Formats a lost site's ledger. Never calls it empty, since that site may have done work unknown here. */
@@ -117,7 +119,11 @@ final class FailoverPrinter {
                     e.note());
         }
         return text.append(table.toStringOr(""))
-                .append(formatSources(Objects.requireNonNullElse(view.sources(), List.of())))
+                .append(
+                        formatSources(
+                                view.complete()
+                                        ? List.of()
+                                        : Objects.requireNonNullElse(view.sources(), List.of())))
                 .toString();
     }
 
@@ -130,7 +136,7 @@ final class FailoverPrinter {
                                 point.clientName(),
                                 point.source(),
                                 point.asOf() == null
-                                        ? "unknown; see: holdfast backups"
+                                        ? "ever: no backup is known; see: holdfast backups"
                                         : point.shipsWal()
                                                 ? "the end of its WAL; see: holdfast client show"
                                                 : CliFormat.time(point.asOf())));

@@ -193,7 +193,9 @@ public final class HealthCollector {
                                             active,
                                             since,
                                             state.autoFailover()
-                                                    && !mbr.get().nodes(Site.WITNESS).isEmpty())));
+                                                    && !mbr.get().nodes(Site.WITNESS).isEmpty(),
+                                            peerMonitor.membersAt(active).stream()
+                                                    .anyMatch(node -> node.lastSeenMicros() > 0))));
         }
         mbr.get().leaving().ifPresent(leaves -> facts.add(new Fact.Leaving(leaves, false)));
         if (controller.state().mayCommand()

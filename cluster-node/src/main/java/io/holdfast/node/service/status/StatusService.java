@@ -242,6 +242,17 @@ public final class StatusService {
         if (active != site && !controller.isServing()) {
             // Changes at the active site since it went silent may not have arrived.
             oldest = Math.min(oldest, peerMonitor.unreachableSinceMicros(active).orElse(oldest));
+            if (peerMonitor.lastContactMicros().isEmpty()) {
+                // It may have gone silent before this node started, at any time after its last
+                // known job.
+                oldest =
+                        Math.min(
+                                oldest,
+                                state.jobs().stream()
+                                        .mapToLong(JobRecord::openedMicros)
+                                        .max()
+                                        .orElse(oldest));
+            }
         }
         return Math.max(0, (now - oldest) / 1e6);
     }

@@ -334,8 +334,16 @@ public final class TlsMaterial {
             if (id.isPresent() && (mismatch.isPresent() || !id.get().equals(peer.id()))) {
                 String address = dialled.getPeerHost() + ":" + dialled.getPeerPort();
                 String message =
-                        "Refused %s%s: it answered at %s instead of %s %s. It has taken that address, or calls are being forwarded"
-                                .formatted(peer, mismatch.orElse(""), address, role, id.get());
+                        "Refused %s%s: it answered at %s instead of %s %s. %s"
+                                .formatted(
+                                        peer,
+                                        mismatch.orElse(""),
+                                        address,
+                                        role,
+                                        id.get(),
+                                        mismatch.isPresent()
+                                                ? "Stop it there, or enrol it again"
+                                                : "It has taken that address, or calls are being forwarded");
                 alarms.raise("address " + address, SecurityAlarmSink.WRONG_IDENTITY, message);
                 throw new CertificateException(message);
             }

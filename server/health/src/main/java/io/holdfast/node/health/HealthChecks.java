@@ -93,7 +93,8 @@ public final class HealthChecks {
          * @param sinceMicros when one last responded
          * @param automatic whether failover happens automatically once the witness agrees
          */
-        record ActiveSilent(Site active, long sinceMicros, boolean automatic) implements Fact {}
+        record ActiveSilent(Site active, long sinceMicros, boolean automatic, boolean wasHeard)
+                implements Fact {}
 
         /**
          * Changes and data that are at the active site only.
@@ -429,7 +430,13 @@ public final class HealthChecks {
                         "active-silent",
                         "site " + site,
                         "Site %s, which is active, has not answered since %s: its state is unknown, and backups may have stopped. Start it again; if it is lost, take over%s"
-                                .formatted(site, formatTime(f.sinceMicros()), automaticNote),
+                                .formatted(
+                                        site,
+                                        formatTime(f.sinceMicros())
+                                                + (f.wasHeard()
+                                                        ? ""
+                                                        : ", when this node started, or earlier"),
+                                        automaticNote),
                         "holdfast failover"));
     }
 

@@ -361,15 +361,20 @@ class HealthChecksTest {
     @Test
     void theOtherSiteSaysWhenTheActiveOneIsSilentAndHowToTakeOver() {
         long before = at("2026-03-04T11:59:45Z");
-        Need silent = need(new Fact.ActiveSilent(Site.LOCAL, before, false));
+        assertThat(need(new Fact.ActiveSilent(Site.LOCAL, before, false, false)).what())
+                .contains("or earlier");
+        Need silent = need(new Fact.ActiveSilent(Site.LOCAL, before, false, true));
         assertThat(silent.what())
                 .startsWith(
                         "Site local, which is active, has not answered since 2026-03-04T11:59:45Z")
                 .endsWith("if it is lost, take over");
         assertThat(silent.next()).isEqualTo("holdfast failover");
-        assertThat(need(new Fact.ActiveSilent(Site.LOCAL, before, true)).what())
+        assertThat(need(new Fact.ActiveSilent(Site.LOCAL, before, true, true)).what())
                 .contains("automatically");
-        assertThat(needs(new Fact.ActiveSilent(Site.LOCAL, at("2026-03-04T11:59:55Z"), false)))
+        assertThat(
+                        needs(
+                                new Fact.ActiveSilent(
+                                        Site.LOCAL, at("2026-03-04T11:59:55Z"), false, true)))
                 .as("the line hiccups")
                 .isEmpty();
     }

@@ -130,14 +130,18 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
     /** Retention knows guests by name, so the backups of a namesake would displace those of a vanished guest. */
     private void holdLastBackup(FoundGuests known, String name) throws InterruptedException {
         StateQueries queries = stateStore.queries();
-        BackupQuery whole = BackupQuery.UNDATED.containing(known.sourceOf(name));
+
         Optional<UUID> last =
                 new MergedCatalogReader(rpcClients, queries, queries.activeSite())
                         .history(known.client().id())
                         .filter(row -> {
                             BackupFacts facts = BackupFactsReader.of(queries.state(), row.record());
-                            return whole.allows(facts)
-                                    && !facts.lacks().contains(known.sourceOf(name));
+                            return facts.sources().stream()
+                                    .filter(source ->
+                                            known.pattern().nameIn(source).equals(Optional.of(name))
+                                                    && !facts.lacks().contains(source))
+                                    .anyMatch(source ->
+                                            BackupQuery.UNDATED.containing(source).allows(facts));
                         })
                         .map(CatalogRow::piece)
                         .findFirst();

@@ -68,8 +68,7 @@ public record LateBackup(
         Site machine = backup.machine().orElse(Site.LOCAL);
         long until = InPlaceRestores.endMicros(backup);
         List<String> missed =
-                machines.unconfirmedSources(backup.sources(), machine, Long.MAX_VALUE).stream()
-                        .filter(source -> machines.machineAt(source, Long.MAX_VALUE) != machine)
+                machines.sourcesAtOtherSite(backup.sources(), machine, Long.MAX_VALUE).stream()
                         .filter(source -> !machines.isReplicated(source))
                         .filter(source -> knownMicros(machines, source) < until)
                         .toList();

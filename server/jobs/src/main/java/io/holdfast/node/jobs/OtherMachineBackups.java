@@ -1,6 +1,7 @@
 package io.holdfast.node.jobs;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
@@ -12,6 +13,7 @@ import io.holdfast.standard.Job;
 import io.holdfast.standard.Uuid7;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -52,13 +54,23 @@ record OtherMachineBackups(
         confirmer.confirmReplicated(job);
         try {
             StateQueries queries = stateStore.queries();
-            if (job.isLogShipping() || JobMachine.unconfirmedSources(queries, job).isEmpty()) {
+            List<String> unconfirmed =
+                    job.isLogShipping() ? List.of() : JobMachine.unconfirmedSources(queries, job);
+            if (unconfirmed.isEmpty()) {
                 return;
             }
+            boolean isOtherInService =
+                    !MachinesInService.of(queries.state(), job.client())
+                            .sourcesAtOtherSite(
+                                    unconfirmed,
+                                    JobMachine.siteOf(job, queries),
+                                    job.openedMicros())
+                            .isEmpty();
             // A folder that was named by hand may not exist on the other machine.
-            if (!Collections.disjoint(
-                    JobPlanner.clientOf(queries, job).view().sources(),
-                    MissingSourceDetector.sources(job))) {
+            if (isOtherInService
+                    && !Collections.disjoint(
+                            JobPlanner.clientOf(queries, job).view().sources(),
+                            MissingSourceDetector.sources(job))) {
                 openBackup(job);
             }
         } catch (ApiException e) {

@@ -276,6 +276,25 @@ final class TaskWorker {
                 .isReplicated(task.subject());
     }
 
+    /** People may have worked on a machine that never entered service. */
+    private String unconfirmedWorkNote(Client client) {
+        ClusterState state = context.stateStore().state();
+        return state.jobsOf(client.id()).stream()
+                .filter(JobRecord::isLiveBackup)
+                .flatMap(job -> job.row().stream())
+                .filter(row -> !BackupFacts.of(row).isOf(machine))
+                .findFirst()
+                .filter(row ->
+                        run.request().to() != null
+                                && !MachinesInService.of(state, client.id())
+                                        .unconfirmedSources(row)
+                                        .isEmpty())
+                .map(row ->
+                        ". Whatever was written on the other machine is only there, and in its unconfirmed backup "
+                                + row.piece())
+                .orElse("");
+    }
+
     private boolean needsNoRestore(Client client) {
         return isReplicated(client)
                 || RunPlanner.isInService(
@@ -307,7 +326,9 @@ final class TaskWorker {
                 confirm(client);
                 return run.request().test() && !isReplicated(client)
                         ? TaskResult.failed("Not tested: this machine is in service")
-                        : TaskResult.done("Not restored: this machine has the current data");
+                        : TaskResult.done(
+                                "Not restored: this machine has the current data"
+                                        + unconfirmedWorkNote(client));
             }
             if (MachineFiles.areIn(source) && isReplicated(client)) {
                 return TaskResult.done("Not restored: this machine keeps its own");

@@ -79,7 +79,7 @@ public final class WarmCopies {
 
     /** Whether the stand-in is in service for any part of a source. */
     boolean isInService(String source) {
-        return !machines.unconfirmedSources(List.of(source), Site.LOCAL, Long.MAX_VALUE).isEmpty();
+        return !machines.sourcesAtOtherSite(List.of(source), Site.LOCAL, Long.MAX_VALUE).isEmpty();
     }
 
     /** The newest backup that may be applied: clean, protected, confirmed, and with the whole source. */

@@ -182,6 +182,13 @@ public record MachinesInService(
                 .toList();
     }
 
+    /** Those of {@link #unconfirmedSources} for which the other site's machine had entered service, and not one that was replaced. */
+    public List<String> sourcesAtOtherSite(List<String> sources, Site machine, long micros) {
+        return unconfirmedSources(sources, machine, micros).stream()
+                .filter(source -> machineAt(source, micros) != machine)
+                .toList();
+    }
+
     /** The unconfirmed sources of a backup; none if it names no machine. */
     public List<String> unconfirmedSources(CatalogRecord backup) {
         BackupFacts facts = BackupFacts.of(backup);
