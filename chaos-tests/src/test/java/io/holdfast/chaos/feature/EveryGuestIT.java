@@ -128,6 +128,7 @@ class EveryGuestIT {
         define(host, "db");
         run(0, "backup", "crit");
         assertThat(run(0, "hold", "list")).contains("vanished guest db");
+        sources(some, cluster.source.toString());
 
         define(host, "it&apos;s");
         assertThat(run(6, "backup", "crit")).contains("it's", "cannot be used");
