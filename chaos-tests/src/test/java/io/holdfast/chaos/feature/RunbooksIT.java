@@ -194,6 +194,8 @@ class RunbooksIT {
         assertThat(as("laptop", "export").out())
                 .startsWith(settings.split("(?<=# For reference only)")[0]);
         assertThat(cluster.says(0, "undelete")).contains("Nothing is pending deletion");
+        // The runbook has also taken back the release of the lost site's late backup.
+        cluster.holdfast.execute("reconcile", "release", "crit", "--yes", "--reason", "merged");
         assertThat(cluster.says(0, "invitation", "list")).doesNotContain("open");
     }
 
