@@ -146,15 +146,14 @@ final class ClientModel {
         return backup;
     }
 
-    /** Whether no file of the backup is missing, and all that differ were written after it. Only a first comparison accepts changed files. */
+    /** Whether no file of the backup is missing or changed, and all others were written after it. */
     private boolean continues(Backup last) {
         Data now = data();
         int then = last.made.number();
         return now.writes().containsAll(last.data.writes())
                 && Sets.difference(now.writes(), last.data.writes()).stream()
                         .allMatch(write -> write > then)
-                && (now.edition() == last.data.edition()
-                        || (now.edition() > then && history().getLast().confirmed));
+                && now.edition() == last.data.edition();
     }
 
     /** Each import is older than all other backups. */
