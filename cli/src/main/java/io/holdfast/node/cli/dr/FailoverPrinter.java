@@ -138,7 +138,7 @@ final class FailoverPrinter {
                                 point.asOf() == null
                                         ? "ever: no backup is known; see: holdfast backups"
                                         : point.shipsWal()
-                                                ? "the end of its WAL; see: holdfast client show"
+                                                ? "the end of its WAL; see: holdfast client show NAME"
                                                 : CliFormat.time(point.asOf())));
         return table.toStringOr("")
                 + (sources.size() > MAX_SOURCES_SHOWN

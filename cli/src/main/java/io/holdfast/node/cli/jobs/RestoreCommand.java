@@ -219,7 +219,7 @@ public final class RestoreCommand extends ApiCommand {
             throw CliException.refused(
                     "Client %s would get the key to all of this backup, not only to the part that you chose; nothing was restored."
                             .formatted(targetClient),
-                    "Restore it to its own client, or use holdfast extract, and copy it. Or accept that with --share-backup.");
+                    "Restore it to its own client, and copy it. Or accept that with --share-backup.");
         }
         String grant =
                 targetClient == null
@@ -251,8 +251,9 @@ public final class RestoreCommand extends ApiCommand {
                                 .anyMatch(source ->
                                         !ClientResource.isIn(
                                                 Source.path(source),
-                                                Path.of(choice.piece().root(), choice.path())
-                                                        .toString())));
+                                                choice.piece().root().replaceFirst("/$", "")
+                                                        + "/"
+                                                        + choice.path())));
     }
 
     /** The moment of {@code --until}, or of the target's {@code until}. Rejects two, as when one was pasted from an earlier error. */
