@@ -136,7 +136,7 @@ final class FailoverPrinter {
                                 point.clientName(),
                                 point.source(),
                                 point.asOf() == null
-                                        ? "ever: no backup is known; see: holdfast backups"
+                                        ? "no backup is known; see: holdfast backups"
                                         : point.shipsWal()
                                                 ? "the end of its WAL; see: holdfast client show NAME"
                                                 : CliFormat.time(point.asOf())));

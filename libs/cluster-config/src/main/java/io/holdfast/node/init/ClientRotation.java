@@ -28,11 +28,7 @@ public record ClientRotation(
         Map<UUID, UnlockedDomainKeys> domains, TlsMaterial administrator, SecureRandom random) {
     /** Whether a client was moved or enrolled into this domain. */
     public static boolean isInDomain(Resource client, UUID domain, UnlockedDomainKeys domainKeys) {
-        return DedupDomainMoveFields.latestMove(client)
-                .map(move ->
-                        DomainMoveOrderCrypto.terms(move)
-                                .getDomain()
-                                .equals(WireCodec.bytes(domain)))
+        return wasLastMovedTo(client, domain)
                 .orElseGet(
                         () -> EscrowedClientSecrets.isSealedFor(client, domainKeys.recoveryKey()));
     }
@@ -76,14 +72,19 @@ public record ClientRotation(
 
     /** Like {@link #isInDomain} without the keys: a client that was never moved is, unless an agent was enrolled before the domain began. */
     public static boolean seemsInDomain(Resource client, UUID domain, Instant began) {
-        return DedupDomainMoveFields.latestMove(client)
-                .map(move ->
-                        DomainMoveOrderCrypto.terms(move)
-                                .getDomain()
-                                .equals(WireCodec.bytes(domain)))
+        return wasLastMovedTo(client, domain)
                 .orElseGet(() ->
                         Stream.of(Site.values())
                                 .flatMap(site -> AgentPublicKey.of(client, site).stream())
                                 .noneMatch(key -> key.since().plusSeconds(1).isBefore(began)));
+    }
+
+    /** Empty for a client that was never moved. */
+    private static Optional<Boolean> wasLastMovedTo(Resource client, UUID domain) {
+        return DedupDomainMoveFields.latestMove(client)
+                .map(move ->
+                        DomainMoveOrderCrypto.terms(move)
+                                .getDomain()
+                                .equals(WireCodec.bytes(domain)));
     }
 }
