@@ -78,7 +78,7 @@ public final class LvmSnapshots {
         }
     }
 
-    private static String deviceNumber(Path device) throws IOException {
+    static String deviceNumber(Path device) throws IOException {
         long number = (Long) Files.getAttribute(device, "unix:rdev");
         // The layout of makedev(3).
         return (number >> 8 & 0xfff) + ":" + ((number & 0xff) | (number >> 12 & 0xfffff00));

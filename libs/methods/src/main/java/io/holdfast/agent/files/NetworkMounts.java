@@ -5,13 +5,15 @@ import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Keeps plans and warm copies from writing to a network mount, where the other machine may have its live data. The machine's
+ * Keeps plans and warm copies from writing to a network mount or disk, where the other machine may have its live data. The machine's
  * administrator confirms one by its source, so that the confirmation lapses when something else is mounted there.
  */
 public final class NetworkMounts {
@@ -34,7 +36,7 @@ public final class NetworkMounts {
 
     private NetworkMounts() {}
 
-    /** Refuses a target that is on, or contains, a network mount that is not confirmed. */
+    /** Refuses a target that is on, or contains, a network mount or disk that is not confirmed. */
     public static void requireConfirmed(Path home, Path target) throws IOException {
         Path file = home.resolve(FILE_NAME);
         List<String> confirmed =
@@ -45,20 +47,56 @@ public final class NetworkMounts {
                                 .toList()
                         : List.of();
         Path real = resolveLinks(target); // first, since it may trigger an automount
-        Optional<MountTable.Mount> found = firstUnconfirmed(MountTable.read(), real, confirmed);
+        MountTable table = MountTable.read();
+        Optional<MountTable.Mount> found = firstUnconfirmed(table, real, confirmed);
         if (found.isPresent()) {
-            throw JobFailed.refusal(
-                    "%s is the network mount %s; nothing was written. If both machines share it: holdfast client confirm CLIENT --source SOURCE --always. If it is this machine's own, add the line %2$s to %s"
-                            .formatted(found.get().point(), found.get().source(), file));
+            throw refusal(
+                    found.get().point() + " is the network mount", found.get().source(), file);
         }
+        Optional<String> disk =
+                firstUnconfirmedDisk(table, new NetworkDisks(Path.of("/sys")), target, confirmed);
+        if (disk.isPresent()) {
+            throw refusal(target + " is on the network disk", disk.get(), file);
+        }
+    }
+
+    /** The target itself if it is a device, or the source of a mount. A machine that boots from a SAN has that disk to itself. */
+    static Optional<String> firstUnconfirmedDisk(
+            MountTable table, NetworkDisks disks, Path target, List<String> confirmed)
+            throws IOException {
+        Map<String, Set<Path>> devices = new LinkedHashMap<>();
+        if (Files.exists(target)) {
+            devices.put(target.toString(), disks.of(LvmSnapshots.deviceNumber(target)));
+        }
+        for (MountTable.Mount mount : mounts(table, resolveLinks(target)).toList()) {
+            devices.put(mount.source(), disks.of(mount));
+        }
+        Optional<MountTable.Mount> system = table.mountOf(Path.of("/"));
+        Set<Path> own = system.isPresent() ? disks.of(system.get()) : Set.of();
+        return devices.entrySet().stream()
+                .filter(device -> !own.containsAll(device.getValue()))
+                .map(Map.Entry::getKey)
+                .filter(name -> !confirmed.contains(name))
+                .findFirst();
+    }
+
+    private static JobFailed refusal(String what, String source, Path file) {
+        return JobFailed.refusal(
+                "%s %s; nothing was written. If both machines share it: holdfast client confirm CLIENT --source SOURCE --always. If it is this machine's own, add the line %2$s to %s"
+                        .formatted(what, source, file));
     }
 
     static Optional<MountTable.Mount> firstUnconfirmed(
             MountTable table, Path target, List<String> confirmed) {
-        return Stream.concat(Stream.of(target), table.mountPointsBelow(target).stream())
-                .flatMap(path -> table.mountOf(path).stream())
+        return mounts(table, target)
                 .filter(mount -> isShared(mount.type()) && !confirmed.contains(mount.source()))
                 .findFirst();
+    }
+
+    /** The mount that a target is on, and those within it. */
+    private static Stream<MountTable.Mount> mounts(MountTable table, Path target) {
+        return Stream.concat(Stream.of(target), table.mountPointsBelow(target).stream())
+                .flatMap(path -> table.mountOf(path).stream());
     }
 
     private static boolean isShared(String type) {
