@@ -238,7 +238,7 @@ class PlansIT {
     }
 
     @Test
-    void aMoveReportsWhatTheOldMachineWroteTooLate() throws Exception {
+    void aMoveHoldsWhatTheOldMachineWroteTooLate() throws Exception {
         cluster.sh(
                 "sed -i '2i test $HOLDFAST_ACTION = start && echo 9 >'$PWD/local/too-late cluster/agents/crit-dr/data/hooks/app");
 
@@ -248,6 +248,64 @@ class PlansIT {
         String diff = said.replaceFirst("(?s).*See: holdfast (diff \\S+ --from [\\w-]+).*", "$1");
         assertThat(cluster.says(0, (diff + " --passphrase-file " + cluster.passphrase).split(" ")))
                 .contains("too-late");
+        assertThat(cluster.says(5, "status")).contains("Production lacks", "now on hold");
+        cluster.awaitStatus(status -> status.replication().equals("SYNC"));
+        cluster.says(3, "plan", "run", "shop", "--to", "local", "--yes");
+        assertThat(cluster.says(0, "reconcile")).contains("holdfast reconcile release crit");
+        cluster.says(0, "reconcile", "release", "crit", "--yes");
+        assertThat(needs()).doesNotContain("late-backup");
+    }
+
+    @Test
+    void theWayHomeStopsAtWorkOnAStandInThatNeverEnteredService() throws Exception {
+        cluster.says(0, "switchover", "--to", "dr", "--yes");
+        cluster.sh("echo 2 >>dr/orders");
+        cluster.backup();
+        cluster.awaitStatus(status -> status.replication().equals("SYNC"));
+
+        assertThat(cluster.says(1, "plan", "run", "shop", "--to", "local", "--yes"))
+                .contains("never entered service", "holdfast client confirm crit");
+        assertThat(cluster.folder.resolve("hooks.log")).doesNotExist();
+        assertThat(cluster.holdfast.status().activeSite()).isEqualTo("dr");
+
+        cluster.says(0, "client", "confirm", "crit");
+        cluster.says(0, "plan", "run", "shop", "--to", "local", "--yes");
+        assertThat(cluster.folder.resolve("local/orders")).hasContent("1\n2");
+    }
+
+    @Test
+    void aWidenedSourceGetsItsFormerFoldersAndKeepsTheRest() throws Exception {
+        String first = cluster.source.resolve("d1").toString();
+        String second = cluster.source.resolve("d2").toString();
+        cluster.says(0, "client", "set", "crit", "--warm", "false", "--yes");
+        cluster.says(0, "client", "set", "crit", "--source", first, "--source", second, "--yes");
+        cluster.sh("echo new >local/d2/late");
+        cluster.backup();
+        cluster.awaitAllProtected();
+        cluster.loseLocalSiteAndFailOver();
+        cluster.says(0, "client", "set", "crit", "--source", cluster.source.toString(), "--yes");
+
+        assertThat(cluster.says(6, "plan", "run", "shop", "--yes"))
+                .contains("has only " + first + ", " + second);
+
+        cluster.sh("diff -r local dr");
+    }
+
+    @Test
+    void aMoveWaitsForASiteThatRestartsBeforeItsSwitchover() throws Exception {
+        cluster.sh(
+                "sed -i '2i test $HOLDFAST_ACTION = shutdown && cd '$PWD' && touch waits && until test -e go; do sleep 0.1; done' cluster/agents/crit-local/data/hooks/app;"
+                        + " sed -i 's/timeout: 3s/timeout: 2m\\n        shutdown: app/' shop.yaml");
+        cluster.says(0, "apply", "-f", cluster.folder.resolve("shop.yaml").toString(), "--yes");
+        cluster.says(0, "plan", "run", "shop", "--to", "dr", "--yes", "--no-wait");
+        cluster.await(() -> Files.exists(cluster.folder.resolve("waits")), exists -> exists);
+
+        cluster.processes.kill(List.of("d1"));
+        cluster.sh("touch go");
+        cluster.launch.startServer("d1");
+
+        cluster.says(0, "plan", "runs", "shop", "--wait");
+        assertThat(cluster.holdfast.status().activeSite()).isEqualTo("dr");
     }
 
     @Test

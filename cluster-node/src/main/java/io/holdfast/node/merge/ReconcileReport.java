@@ -105,6 +105,14 @@ public final class ReconcileReport {
                 lateViews(state, late));
     }
 
+    /** Builds the report of a cluster that has had no forced failover. */
+    public static ReconcileView withoutReturn(ClusterState state) {
+        List<LateBackup> late = LateBackupHolds.unreleased(state);
+        return ReconcileView.withoutReturn(
+                LateBackupAdvice.of(state, late).stream().map(LateBackupAdvice::text).toList(),
+                lateViews(state, late));
+    }
+
     private static List<ReconcileView.Late> lateViews(ClusterState state, List<LateBackup> all) {
         Set<UUID> holds = LateBackupHolds.holdIds(state);
         return all.stream()

@@ -60,6 +60,7 @@ public record PlanRun(
         STOP,
         /** Only in runs that release 0.4 has planned. Each restore now saves what it replaces. */
         SAVE,
+        /** Backs up the machine that a move leaves; but see {@link Task#leavesUnconfirmedData}. */
         LAST_BACKUP,
         /** Waits until the WAL is stored up to now. */
         LAST_WAL,
@@ -157,9 +158,16 @@ public record PlanRun(
             return kind == Kind.BACKUP && !subject.isEmpty();
         }
 
+        /** Whether it stops a move at a source that people may have worked on, and that the move would not take along. */
+        public boolean leavesUnconfirmedData() {
+            return kind == Kind.LAST_BACKUP && !subject.isEmpty();
+        }
+
         /** As in {@code restore db1 /srv}. */
         public String title() {
-            return ((seeksLateWrites() ? "compare" : kind.words())
+            return ((seeksLateWrites()
+                                    ? "compare"
+                                    : leavesUnconfirmedData() ? "leave" : kind.words())
                             + " "
                             + clientName
                             + " "

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param chunksMissing the same in chunks
  * @param chunksMoved the same in chunks
  * @param notes what was merged automatically, and what that leaves to do, a sentence each; absent before release 0.4
- * @param late what came back and production lacks, until it is released; absent before release 0.5
+ * @param late the backups whose changes production lacks, until it is released; absent before release 0.5
  */
 public record ReconcileView(
         String state,
@@ -86,10 +86,15 @@ public record ReconcileView(
     }
 
     /** Nothing to reconcile. */
-    public static final ReconcileView NONE =
-            new ReconcileView(
-                    "NONE", null, null, 0, List.of(), List.of(), List.of(), List.of(), List.of(),
-                    false, null, 0, 0, 0, 0, null, null);
+    public static final ReconcileView NONE = withoutReturn(null, null);
+
+    /** The report of a cluster that has had no forced failover. A move may still have left late backups. */
+    public static ReconcileView withoutReturn(
+            @Nullable List<String> notes, @Nullable List<Late> late) {
+        return new ReconcileView(
+                "NONE", null, null, 0, List.of(), List.of(), List.of(), List.of(), List.of(), false,
+                null, 0, 0, 0, 0, notes, late);
+    }
 
     /** A backup that only the returned site had, now merged into the catalog. */
     public record Merged(
@@ -103,7 +108,7 @@ public record ReconcileView(
             Protection protection) {}
 
     /**
-     * A backup that came back after the client's other machine had entered service without it.
+     * A backup without which the client's other machine has entered service.
      *
      * @param machine the site of the machine that it is of
      * @param sources those that production lacks

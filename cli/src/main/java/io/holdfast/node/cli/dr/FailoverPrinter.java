@@ -149,7 +149,10 @@ final class FailoverPrinter {
 
     static String format(ReconcileView view) {
         if (view.state().equals("NONE")) {
-            return "Nothing to reconcile.\n";
+            return (view.allNotes().isEmpty()
+                            ? "Nothing to reconcile."
+                            : String.join("\n", view.allNotes()))
+                    + "\n";
         }
         StringBuilder text = new StringBuilder();
         text.append("Return of site ").append(Objects.requireNonNullElse(view.site(), "?"));

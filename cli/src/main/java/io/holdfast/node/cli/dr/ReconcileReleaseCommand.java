@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "release",
         description = {
-            "Release the backups of a client that came back from a lost site, and that production lacks.",
+            "Release a client's late backups, whose changes production lacks.",
             "Merge what you need first. Plans then no longer stop for them, and after a week they expire by their policy."
         },
         footer = {"", "Example: holdfast reconcile release db1 --reason 'orders entered again'"})

@@ -548,7 +548,7 @@ public final class StatusService {
                                 reconcileStage(state, change.epoch().site().peer(), catchUp),
                                 protectionRecorder::isShownProtected,
                                 catchUp))
-                .orElse(ReconcileView.NONE);
+                .orElseGet(() -> ReconcileReport.withoutReturn(state));
     }
 
     private String reconcileStage(ClusterState state, Site returned, ShipStatus.CatchUp catchUp) {

@@ -6,7 +6,7 @@ import io.holdfast.node.jobs.LateBackupHolds;
 import io.holdfast.replication.state.ClusterState;
 import java.util.List;
 
-/** Reports each client of which a lost site has brought back data that production lacks. Pure. */
+/** Reports each client that has a backup with data that production lacks. Pure. */
 public final class LateBackupHealthChecks {
     private LateBackupHealthChecks() {}
 

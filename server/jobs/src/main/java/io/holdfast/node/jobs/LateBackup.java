@@ -17,13 +17,14 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * A backup, or shipped WAL, that came back from a lost site although the client's other machine had entered service without it. So
- * production lacks its changes. Pure.
+ * A backup, or shipped WAL, whose changes production lacks because the client's other machine has entered service without it. It came
+ * back from a lost site, or a move made it of the machine that it had left. Pure.
  *
  * @param machine the site of the machine that it is of
  * @param sources those of its sources that production lacks
  * @param fromMicros up to when production has this machine's data
  * @param untilMicros up to when the backup has it
+ * @param byMove whether a move made it
  */
 public record LateBackup(
         UUID piece,
@@ -31,9 +32,15 @@ public record LateBackup(
         Site machine,
         List<String> sources,
         long fromMicros,
-        long untilMicros) {
+        long untilMicros,
+        boolean byMove) {
     public LateBackup {
         sources = List.copyOf(sources);
+    }
+
+    LateBackup withSources(List<String> more) {
+        List<String> all = Stream.concat(sources.stream(), more.stream()).distinct().toList();
+        return new LateBackup(piece, client, machine, all, fromMicros, untilMicros, byMove);
     }
 
     /** Finds a client's late backups among its jobs, until their machine serves again. {@link LateBackupHolds} remembers them longer. */
@@ -88,7 +95,8 @@ public record LateBackup(
                         machine,
                         missed,
                         from,
-                        until));
+                        until,
+                        false));
     }
 
     private static long knownMicros(MachinesInService machines, String source) {

@@ -47,7 +47,7 @@ public record LateBackupAdvice(String client, List<LateBackup> backups, boolean 
 
     /** What is lacking, and how to get it. */
     public String problem() {
-        return "Production lacks what client %s wrote at %s from %s to %s, in %s. That came back from the lost site in %s, %s. To get it: %s"
+        return "Production lacks what client %s wrote at %s from %s to %s, in %s. That is kept in %s, %s. To get it: %s"
                 .formatted(
                         client,
                         backups.getFirst().machine().word(),

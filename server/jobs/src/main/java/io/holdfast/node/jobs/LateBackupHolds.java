@@ -82,17 +82,29 @@ public final class LateBackupHolds {
                         commands.add(
                                 new StateCommand.DeleteResource(
                                         toNote(late).id(), StateCommand.ANY_VERSION)));
-        for (LateBackup late : except(found, noted).toList()) {
-            commands.add(
-                    new StateCommand.HoldAdd(
-                            late.hold(),
-                            Optional.of(late.piece()),
-                            Optional.empty(),
-                            "system",
-                            "came back from a lost site, and production lacks it; see: holdfast reconcile"));
-            commands.add(new StateCommand.PutResource(toNote(late), StateCommand.ANY_VERSION));
-        }
+        except(found, noted).forEach(late -> commands.addAll(List.of(toHold(late), toPut(late))));
         return commands;
+    }
+
+    /** Holds and notes a backup in which a move has found late writes, or adds the sources to its note. Pure. */
+    public static List<StateCommand> add(ClusterState state, LateBackup late) {
+        return notes(state, late.client() + " " + late.piece()).stream()
+                .findFirst()
+                .map(noted -> List.of(toPut(noted.withSources(late.sources()))))
+                .orElseGet(() -> List.of(toHold(late), toPut(late)));
+    }
+
+    private static StateCommand toHold(LateBackup late) {
+        return new StateCommand.HoldAdd(
+                late.hold(),
+                Optional.of(late.piece()),
+                Optional.empty(),
+                "system",
+                "production lacks what it has; see: holdfast status");
+    }
+
+    private static StateCommand toPut(LateBackup late) {
+        return new StateCommand.PutResource(toNote(late), StateCommand.ANY_VERSION);
     }
 
     private static boolean isListed(ClusterState state, LateBackup late) {
@@ -130,12 +142,20 @@ public final class LateBackupHolds {
                 name,
                 Resource.Type.LATE_BACKUP,
                 Map.of(
-                        "piece", late.piece().toString(),
-                        "client", late.client().toString(),
-                        "machine", late.machine().word(),
-                        "sources", String.join("\n", late.sources()),
-                        "from", Long.toString(late.fromMicros()),
-                        "until", Long.toString(late.untilMicros())));
+                        "piece",
+                        late.piece().toString(),
+                        "client",
+                        late.client().toString(),
+                        "machine",
+                        late.machine().word(),
+                        "sources",
+                        String.join("\n", late.sources()),
+                        "from",
+                        Long.toString(late.fromMicros()),
+                        "until",
+                        Long.toString(late.untilMicros()),
+                        "byMove",
+                        Boolean.toString(late.byMove())));
     }
 
     private static LateBackup fromNote(Map<String, String> note) {
@@ -145,7 +165,8 @@ public final class LateBackupHolds {
                 Site.ofWord(field(note, "machine")),
                 field(note, "sources").lines().toList(),
                 Long.parseLong(field(note, "from")),
-                Long.parseLong(field(note, "until")));
+                Long.parseLong(field(note, "until")),
+                Boolean.parseBoolean(note.get("byMove")));
     }
 
     private static String field(Map<String, String> note, String key) {

@@ -39,12 +39,15 @@ public final class LateBackupGuard {
         }
         List<LateBackup> passedOver =
                 LateBackupHolds.unreleased(state).stream()
+                        // What a move has left behind is known and held, and must not delay a
+                        // recovery.
+                        .filter(late -> !late.byMove() || run.request().to() != null)
                         .filter(late -> takeovers.stream().anyMatch(task -> replaces(task, late)))
                         .toList();
         List<LateBackupAdvice> advice = LateBackupAdvice.of(state, passedOver);
         if (!advice.isEmpty()) {
             throw ApiException.refused(
-                    "Plan %s would pass over what came back late for %s; nothing was stopped or written. %s"
+                    "Plan %s would pass over a late backup of %s; nothing was stopped or written. %s"
                             .formatted(
                                     run.request().plan(),
                                     String.join(

@@ -1,15 +1,18 @@
 package io.holdfast.node.plans;
 
+import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Source;
@@ -19,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** Turns the ended job of a restore task into its result, with the age of the data and what the operator must know of it. */
 record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, JobRecord job) {
@@ -92,6 +96,16 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
         if (hasIncompleteSince(backup, backups)) {
             return "This backup or a later one is incomplete; see: holdfast backups --client %s. "
                     .formatted(client.name());
+        }
+        List<String> stored = BackupFacts.of(backup).sources();
+        if (!Source.isNamed(task.subject())
+                && stored.stream().noneMatch(one -> ClientResource.isIn(task.subject(), one))) {
+            return "This backup has only %s, so the rest was not restored. "
+                    .formatted(
+                            AgentReportTruncator.truncateLine(
+                                    stored.stream()
+                                            .filter(one -> ClientResource.isIn(one, task.subject()))
+                                            .collect(Collectors.joining(", "))));
         }
         boolean isWarm = client.view().warm() && SourceRestores.isWarmable(task.subject());
         return run.request().test() && isPreview(run, task.subject()) && !isWarm

@@ -211,11 +211,24 @@ public final class RunPlanner {
                         "Make the folders with data sources of their own: holdfast client set --help");
             }
         }
+        for (Plans.Target target : allTargets().toList()) {
+            target.sources().stream()
+                    .filter(source ->
+                            UnconfirmedWork.isPossible(
+                                    queries.state(), target.client(), source, site.peer()))
+                    .forEach(source ->
+                            add(
+                                    Kind.LAST_BACKUP,
+                                    target.client(),
+                                    site.peer(),
+                                    source,
+                                    Duration.ZERO));
+        }
+        endStage("unconfirmed machines at " + site.peer().word(), null);
         addHooksInReverse(Kind.STOP, _ -> site, this::moves);
         addHooksInReverse(Kind.SHUTDOWN, _ -> site, this::moves);
         for (Plans.Target target : moving) {
             for (String source : target.sources()) {
-
                 if (SourceRestores.isWarmable(source)) {
                     add(Kind.WARM, target.client(), site, source, Duration.ZERO);
                 }

@@ -18,6 +18,7 @@ import io.holdfast.node.jobs.ClusterHistory;
 import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.LateBackup;
+import io.holdfast.node.jobs.LateBackupHolds;
 import io.holdfast.node.jobs.UndoPlanner;
 import io.holdfast.node.plans.SourceRestores.Purpose;
 import io.holdfast.node.state.MachinesInService;
@@ -202,6 +203,9 @@ final class TaskWorker {
         if (task.seeksLateWrites()) {
             return seekLateWrites(client);
         }
+        if (task.leavesUnconfirmedData()) {
+            return UnconfirmedWork.refusal(client.name(), machine);
+        }
         return switch (task.kind()) {
             case STOP, SHUTDOWN, START, CHECK -> act(client);
             case RESTORE -> restore(client);
@@ -276,25 +280,6 @@ final class TaskWorker {
                 .isReplicated(task.subject());
     }
 
-    /** People may have worked on a machine that never entered service. */
-    private String unconfirmedWorkNote(Client client) {
-        ClusterState state = context.stateStore().state();
-        return state.jobsOf(client.id()).stream()
-                .filter(JobRecord::isLiveBackup)
-                .flatMap(job -> job.row().stream())
-                .filter(row -> !BackupFacts.of(row).isOf(machine))
-                .findFirst()
-                .filter(row ->
-                        run.request().to() != null
-                                && !MachinesInService.of(state, client.id())
-                                        .unconfirmedSources(row)
-                                        .isEmpty())
-                .map(row ->
-                        ". Whatever was written on the other machine is only there, and in its unconfirmed backup "
-                                + row.piece())
-                .orElse("");
-    }
-
     private boolean needsNoRestore(Client client) {
         return isReplicated(client)
                 || RunPlanner.isInService(
@@ -326,9 +311,7 @@ final class TaskWorker {
                 confirm(client);
                 return run.request().test() && !isReplicated(client)
                         ? TaskResult.failed("Not tested: this machine is in service")
-                        : TaskResult.done(
-                                "Not restored: this machine has the current data"
-                                        + unconfirmedWorkNote(client));
+                        : TaskResult.done("Not restored: this machine has the current data");
             }
             if (MachineFiles.areIn(source) && isReplicated(client)) {
                 return TaskResult.done("Not restored: this machine keeps its own");
@@ -536,11 +519,43 @@ final class TaskWorker {
                     || BackupFacts.of(job.row().orElseThrow()).lacks().contains(source)) {
                 return LateWrites.unknown(job.message());
             }
-            UUID late = JobPlanner.pieceIdFor(id);
-            var comparison = new BrowseApi.Comparison(late, restored.get(), Source.path(source), 0);
-            return LateWrites.of(source, restored.get(), late, context.compare().apply(comparison));
         } catch (ApiException e) {
             return LateWrites.unknown(e.getMessage());
+        }
+        TaskResult result = compareWith(restored.get());
+        if (result.state() == TaskState.WARNING) {
+            holdLateBackup(client, restored.get());
+        }
+        return result;
+    }
+
+    private TaskResult compareWith(UUID restored) {
+        UUID late = JobPlanner.pieceIdFor(id);
+        var comparison = new BrowseApi.Comparison(late, restored, Source.path(task.subject()), 0);
+        try {
+            return LateWrites.of(
+                    task.subject(), restored, late, context.compare().apply(comparison));
+        } catch (ApiException e) {
+            return LateWrites.unknown(e.getMessage());
+        }
+    }
+
+    private void holdLateBackup(Client client, UUID restored) {
+        // One client's tasks write the same note.
+        synchronized (context) {
+            ClusterState state = context.stateStore().state();
+            LateBackup late =
+                    new LateBackup(
+                            JobPlanner.pieceIdFor(id),
+                            client.id(),
+                            machine,
+                            List.of(task.subject()),
+                            JobPlanner.findBackupJob(state, restored)
+                                    .map(JobRecord::openedMicros)
+                                    .orElse(run.started().micros()),
+                            context.nowMicros(),
+                            true);
+            LateBackupHolds.add(state, late).forEach(context.stateStore()::submit);
         }
     }
 
@@ -630,16 +645,25 @@ final class TaskWorker {
 
     /** The leader of the other site repeats this task, and finds it done. */
     private TaskResult switchOver() {
-        if (queries().activeSite() != machine) {
-            context.switchover()
-                    .accept(
-                            new Requests.Switchover(
-                                    machine.word(),
-                                    run.by(),
-                                    "plan " + run.request().plan(),
-                                    context.newId(),
-                                    0,
-                                    null));
+        long began = context.nowMicros();
+        try {
+            if (queries().activeSite() != machine) {
+                context.switchover()
+                        .accept(
+                                new Requests.Switchover(
+                                        machine.word(),
+                                        run.by(),
+                                        "plan " + run.request().plan(),
+                                        context.newId(),
+                                        0,
+                                        null));
+            }
+        } catch (ApiException e) {
+            // The run began in SYNC, so a prompt refusal means that a node restarts or catches up.
+            throw e.kind() == ApiException.Kind.REFUSED
+                            && context.nowMicros() - began < Micros.of(Outage.MAX)
+                    ? ApiException.unavailable(e.getMessage(), e.next())
+                    : e;
         }
         return TaskResult.done("Site " + machine.word() + " is active");
     }

@@ -220,12 +220,17 @@ class LateBackupTest {
     }
 
     private void start(String source, Site machine, boolean test, boolean isWalUnlisted) {
+        check(test ? null : machine.word(), source, machine, test, isWalUnlisted);
+    }
+
+    private void check(
+            String to, String source, Site machine, boolean test, boolean isWalUnlisted) {
         var request =
                 new PlanApi.PlanStart(
                         UUID.randomUUID(),
                         "shop",
                         test,
-                        test ? null : machine.word(),
+                        to,
                         false,
                         null,
                         false,
@@ -276,6 +281,25 @@ class LateBackupTest {
         placeHolds();
         dr.apply(new StateCommand.HoldRelease(late().getFirst().hold(), "ada", ""));
         start("/data", Site.LOCAL, false, false);
+    }
+
+    @Test
+    void whatAMoveHasLeftIsHeldOnceAndDelaysNoRecovery() {
+        putIntoService();
+        UUID piece = TestCluster.pieceId(2);
+        for (String source : List.of("/data", "/more", "/data")) {
+            var late =
+                    new LateBackup(
+                            piece, TestCluster.CRIT, Site.LOCAL, List.of(source), 1, 2, true);
+            LateBackupHolds.add(dr.state(), late).forEach(dr::apply);
+        }
+        placeHolds();
+
+        assertThat(dr.state().holds()).hasSize(1);
+        assertThat(advice()).contains("in /data, /more.", "now on hold");
+        check(null, "/data", Site.LOCAL, false, false);
+        assertThatThrownBy(() -> start("/data", Site.LOCAL, false, false))
+                .hasMessageContaining("late backup");
     }
 
     @Test
