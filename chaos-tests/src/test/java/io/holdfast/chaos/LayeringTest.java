@@ -21,6 +21,7 @@ import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import io.holdfast.drill.process.SystemCommand;
 import java.io.IOException;
+import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -634,6 +635,21 @@ class LayeringTest {
             assertThat(module.runtimeDependencies()).doesNotContain("chaos-tests", "chaos-harness");
         }
         assertThat(product.containPackage("io.holdfast.harness.bug")).isFalse();
+    }
+
+    @Test
+    void everyOutsideServerIsReachedThroughTheProxy() {
+        noClasses()
+                .that()
+                .doNotHaveSimpleName("ProxyEnvironment")
+                .and()
+                .doNotHaveSimpleName("TlsIdentity")
+                .should()
+                .callMethod(HttpClient.class, "newBuilder")
+                .orShould()
+                .callMethod(HttpClient.class, "newHttpClient")
+                .because("the JDK ignores HTTPS_PROXY, and only the cluster's own nodes need none")
+                .check(product);
     }
 
     @Test

@@ -9,7 +9,10 @@ import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.chunk.bucket.ProxyEnvironment;
 import io.holdfast.standard.BucketLocation;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
 import java.net.URI;
+import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -155,5 +158,16 @@ class S3DialectTest {
                                 .proxyFor(URI.create("https://" + host))
                                 .isPresent())
                 .isEqualTo(proxied);
+    }
+
+    @Test
+    void aJdkClientTakesTheProxyOfItsServer() throws IOException {
+        URI server = URI.create("https://hooks.example");
+        var proxies = new ProxyEnvironment(Map.of("HTTPS_PROXY", "http://proxy:3128"));
+        try (HttpClient client = proxies.clientOf(server).build()) {
+            assertThat(client.proxy().orElseThrow().select(server))
+                    .extracting(Proxy::address)
+                    .containsExactly(InetSocketAddress.createUnresolved("proxy", 3128));
+        }
     }
 }

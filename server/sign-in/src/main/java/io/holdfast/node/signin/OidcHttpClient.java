@@ -1,6 +1,7 @@
 package io.holdfast.node.signin;
 
 import com.nimbusds.oauth2.sdk.http.HTTPRequest;
+import io.holdfast.chunk.bucket.ProxyEnvironment;
 import io.holdfast.node.init.SsoConfig;
 import io.holdfast.transport.pki.Pem;
 import java.io.IOException;
@@ -26,7 +27,9 @@ final class OidcHttpClient implements AutoCloseable {
     private final HttpClient http;
 
     OidcHttpClient(SsoConfig provider) throws IOException {
-        HttpClient.Builder client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
+        HttpClient.Builder client =
+                new ProxyEnvironment(System.getenv())
+                        .clientOf(SsoConfig.parseHttpsUrl(provider.issuer()));
         if (!provider.authority().isEmpty()) {
             client.sslContext(sslContextTrusting(provider.authority()));
         }
