@@ -82,7 +82,7 @@ final class CatalogBeanContext {
         return all;
     }
 
-    private static String url(CatalogDatabaseConfig config, String settings) {
+    static String url(CatalogDatabaseConfig config, String settings) {
         String url = MariaDbUrls.withoutTlsOnLoopback(config.jdbcUrl());
         if (config.isMariaDb()) {
             return url

@@ -70,6 +70,8 @@ class KeysIT {
 
             assertThat(small.holdfast.execute("key", "remove", retired).err())
                     .contains("client 'crit' had it");
+            assertThat(small.holdfast.status().notes())
+                    .anyMatch(note -> note.startsWith(UNFINISHED));
         }
     }
 

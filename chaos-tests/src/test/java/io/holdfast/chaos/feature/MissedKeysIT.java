@@ -154,6 +154,17 @@ class MissedKeysIT {
     }
 
     @Test
+    void keysChangeRightAfterTheWayHome() throws Exception {
+        for (String site : List.of("dr", "local")) {
+            cluster.awaitStatus(s -> s.replication().equals("SYNC"));
+            cluster.holdfast.switchover(site);
+        }
+
+        rotate(0, "--keep-ca");
+        backup(0, "crit");
+    }
+
+    @Test
     void aKeyThatDrHasMissedWaitsForDrOrAnAdministrator() throws Exception {
         add("hr");
         cluster.launch.startAgent("hr-local");

@@ -47,6 +47,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -343,14 +344,27 @@ public final class LeaderBackgroundTasks
         if (epoch == null || epoch.n() != 1) {
             return;
         }
-        while (!stateStore.state().isSeeded()) {
+        writeUntil(
+                () -> stateStore.state().isSeeded(),
+                () ->
+                        switchSteps.seedInitialState(
+                                stateStore.lineage(),
+                                epoch,
+                                mbr.get(),
+                                initialResources,
+                                Micros.now(clock)));
+    }
+
+    /** One attempt to write the first state. */
+    interface Seed {
+        void write() throws IOException, CommandRefusedException;
+    }
+
+    static void writeUntil(BooleanSupplier isSeeded, Seed seed)
+            throws IOException, InterruptedException {
+        while (!isSeeded.getAsBoolean()) {
             try {
-                switchSteps.seedInitialState(
-                        stateStore.lineage(),
-                        epoch,
-                        mbr.get(),
-                        initialResources,
-                        Micros.now(clock));
+                seed.write();
             } catch (SubmitException | CommandRefusedException e) {
                 // The seed of an earlier term may have replaced this one, or completed.
                 LOG.info("Still writing the initial state: {}", e.getMessage());

@@ -6,10 +6,12 @@ import io.holdfast.modeswitch.SiteAck;
 import io.holdfast.modeswitch.SiteAckTracker;
 import io.holdfast.node.site.RaftMembershipManager;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.replication.raft.CommandRefusedException;
 import io.holdfast.replication.raft.RaftMember;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.site.NodeDescription;
+import io.holdfast.replication.state.CommandReply;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
@@ -20,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -129,5 +132,23 @@ class LeaderBackgroundTasksTest {
                         TestCluster.mbr(), Site.DR, "d1", LINEAGE, FIRST);
         enter(book, "l1");
         assertThat(book.protectedIndex()).isEqualTo(9);
+    }
+
+    @Test
+    void aSeedThatAnotherTermHasReplacedIsWrittenAgain() throws Exception {
+        AtomicInteger attempts = new AtomicInteger();
+        var replaced =
+                new CommandReply.Refused(
+                        CommandReply.Code.CONFLICT, "Another seed has begun.", "", FIRST);
+
+        LeaderBackgroundTasks.writeUntil(
+                () -> attempts.get() == 2,
+                () -> {
+                    if (attempts.incrementAndGet() == 1) {
+                        throw new CommandRefusedException(replaced);
+                    }
+                });
+
+        assertThat(attempts).hasValue(2);
     }
 }

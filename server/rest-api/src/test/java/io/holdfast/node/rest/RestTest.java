@@ -516,4 +516,13 @@ class RestTest {
                 .extracting(p -> p.path("name").asText())
                 .containsExactly("id");
     }
+
+    @Test
+    void aRequestThatNoNodeWouldReadIsRefusedWithItsLimit() {
+        var request =
+                new Requests.Backup(
+                        "c".repeat(RestClient.MAX_BODY_BYTES), null, "full", FakeNodeApi.JOB);
+        assertThatThrownBy(() -> operator.startBackup(request))
+                .hasMessageContaining("at most 1 MiB");
+    }
 }
