@@ -2,6 +2,7 @@ package io.holdfast.agent.service;
 
 import io.grpc.Channel;
 import io.holdfast.agent.child.ChildProcessJobRunner;
+import io.holdfast.agent.disk.SystemVolumes;
 import io.holdfast.agent.files.NetworkMounts;
 import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.method.Method;
@@ -173,6 +174,7 @@ final class JobTaskFactory {
                         backupOrder.getBaselinesList());
         JobTask work =
                 monitor -> {
+                    new SystemVolumes(options.dataDir(), backupOrder).warnOfMissing(monitor);
                     try (RemoteStorage session =
                             RemoteStorage.open(
                                     storageTarget(storage, ticket, epoch),

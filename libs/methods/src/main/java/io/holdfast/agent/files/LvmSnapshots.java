@@ -275,7 +275,7 @@ public final class LvmSnapshots {
         return ExternalProgram.of(program, "--config", "backup{archive=0}");
     }
 
-    private static List<String> report(String fields, String... selection) throws IOException {
+    static List<String> report(String fields, String... selection) throws IOException {
         return run(ExternalProgram.of("lvs", "--noheadings", "--separator=,", "--units=b")
                         .and("--nosuffix", "--options", fields)
                         .and(selection))

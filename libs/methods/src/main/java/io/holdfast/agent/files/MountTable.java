@@ -38,6 +38,13 @@ public final class MountTable {
         Path inFileSystem(Path path) {
             return root.resolve(point.relativize(path));
         }
+
+        /** The {@code MAJOR:MINOR} of its block device. A btrfs has a number of its own. */
+        String blockDevice() throws IOException {
+            return type.equals("btrfs") && Files.exists(Path.of(source))
+                    ? LvmSnapshots.deviceNumber(Path.of(source))
+                    : device;
+        }
     }
 
     private MountTable() {}

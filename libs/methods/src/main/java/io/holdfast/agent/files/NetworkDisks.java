@@ -20,14 +20,6 @@ record NetworkDisks(Path sysfs) {
     private static final Pattern TRANSPORT =
             Pattern.compile("/(session\\d|rport-|nvme-fabrics/|(rbd|nbd|drbd)\\d|etherd!)");
 
-    /** The network disks that a file system is on. */
-    Set<Path> of(MountTable.Mount mount) throws IOException {
-        // The number of a btrfs is not that of its device, and the kernel's /dev/root does not
-        // exist.
-        boolean isNamed = mount.type().equals("btrfs") && Files.exists(Path.of(mount.source()));
-        return of(isNamed ? LvmSnapshots.deviceNumber(Path.of(mount.source())) : mount.device());
-    }
-
     /** The network disks that a block device is on, by its {@code MAJOR:MINOR}. */
     Set<Path> of(String number) throws IOException {
         Set<Path> found = new HashSet<>();

@@ -69,10 +69,10 @@ public final class NetworkMounts {
             devices.put(target.toString(), disks.of(LvmSnapshots.deviceNumber(target)));
         }
         for (MountTable.Mount mount : mounts(table, resolveLinks(target)).toList()) {
-            devices.put(mount.source(), disks.of(mount));
+            devices.put(mount.source(), disks.of(mount.blockDevice()));
         }
         Optional<MountTable.Mount> system = table.mountOf(Path.of("/"));
-        Set<Path> own = system.isPresent() ? disks.of(system.get()) : Set.of();
+        Set<Path> own = system.isPresent() ? disks.of(system.get().blockDevice()) : Set.of();
         return devices.entrySet().stream()
                 .filter(device -> !own.containsAll(device.getValue()))
                 .map(Map.Entry::getKey)
