@@ -5,7 +5,6 @@ import io.holdfast.common.PathEscaper;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Letters;
 import java.nio.charset.StandardCharsets;
-import java.text.Normalizer;
 import java.util.Arrays;
 import java.util.function.Function;
 
@@ -40,7 +39,7 @@ public final class FileNameSearchPattern {
         this.matchesFullPath = pattern.contains("/");
         this.text =
                 (hasWildcards && matchesFullPath && !pattern.startsWith("/") ? "*" : "")
-                        + normalize(pattern);
+                        + Letters.searchable(pattern);
     }
 
     /** How well a path matches, best first. */
@@ -66,18 +65,14 @@ public final class FileNameSearchPattern {
                 plain
                         ? Ascii.toLowerCase(
                                 new String(path, from, length - from, StandardCharsets.ISO_8859_1))
-                        : normalize(PathEscaper.of(Arrays.copyOfRange(path, from, length)));
+                        : Letters.searchable(
+                                PathEscaper.of(Arrays.copyOfRange(path, from, length)));
         if (name.equals(text)) {
             return Fit.EXACTLY;
         }
         return (hasWildcards ? matchesWildcards(name) : name.contains(text))
                 ? Fit.LOOSELY
                 : Fit.NOT;
-    }
-
-    private static String normalize(String text) {
-        // Greek sigma has a separate word-final form, but a pattern may end mid-word.
-        return Letters.lower(Letters.normal(text, Normalizer.Form.NFC)).replace('ς', 'σ');
     }
 
     /** Backtracks only to the last {@code *}, which can absorb anything that an earlier one could. */
