@@ -26,13 +26,14 @@
             !{var last = model.jobs().get(system.troubled());}
             <p class="warn">@template.kit.i("warn") Its last backup ${last.outcome().equals("failed") ? "has failed" : "has " + PageFormat.count(last.warnings(), "warning")}. <a href="/jobs/${last.id().toString()}">See why</a></p>
           @elseif(card.history().trouble() != null)
-            <p class="warn">@template.kit.i("warn") ${card.history().trouble()}.</p>
+            <p class="warn">@template.kit.i("warn") ${stay.plain(card.history().trouble() + ".")}</p>
           @endif
           <p class="soft">
             @if(system.nextBackup() != null)Next backup @template.when(stay, system.nextBackup()).
             @elseif(system.retired())It is no longer backed up.
-            @elseif(String.valueOf(system.idle()).startsWith("SUSPENDED"))Its backups wait until the main site is back.
+            @elseif(system.waitsForMainSite())Its backups and restores wait until the main site is back.
             @else No backup is planned.@endif
+            @if(system.backupRefusal() != null && system.running().isEmpty())${system.backupRefusal()}.@endif
             @if(verdict != null && verdict.flaw() == null)Tested by ${verdict.by()} on ${stay.formatTime(verdict.judgement().test().began())}.@endif
             <span class="links"><a href="${at}">Evidence</a> · <a href="${at}/messages">Messages</a></span>
           </p>
@@ -53,15 +54,16 @@
           @template.backups.strip(card.history().strip())
           <span class="note">${card.dailySummary()}</span>
           <div class="row">
-            @if(card.history().points() != 0)<a class="btn" href="${at}/restore">@template.kit.i("restore")Restore</a>@endif
-            @if(!system.retired())<form method="post" action="${at}/backup">@template.kit.csrf(stay)<button class="btn" title="Reads every file, as before patching. The system continues as usual.">@template.kit.i("play")Back up now</button></form>@endif
+            @if(card.history().points() != 0 && !system.waitsForMainSite())<a class="btn" href="${at}/restore">@template.kit.i("restore")Restore</a>@endif
+            @if(system.canBackUp())<form method="post" action="${at}/backup">@template.kit.csrf(stay)<button class="btn" title="Reads every file, as before patching. The system continues as usual.">@template.kit.i("play")Back up now</button></form>@endif
             @if(system.undecided() != null)<a class="btn primary" href="/jobs/${system.undecided().toString()}">@template.kit.i("seal")Review the test</a>
-            @elseif(card.history().points() != 0 && standing.daysLeft() <= 14)<a class="btn primary" href="${at}/test">@template.kit.i("seal")Test a restore</a>@endif
+            @elseif(card.history().points() != 0 && system.canTest() && standing.daysLeft() <= 14)<a class="btn primary" href="${at}/test">@template.kit.i("seal")Test a restore</a>@endif
           </div>
         </div>
       </article>
     @endfor
   </div>
+  @if(model.offset() > 0)<p class="space2"><a class="btn quiet" href="/?skip=${Math.max(0, model.offset() - MyDataPage.PAGE_SIZE)}">Previous systems</a></p>@endif
   @if(model.cards().size() > model.offset() + MyDataPage.PAGE_SIZE)<p class="space2"><a class="btn" href="/?skip=${model.offset() + MyDataPage.PAGE_SIZE}">Next systems</a></p>@endif
   @if(!model.cards().isEmpty())<p class="note space2">Is one of your systems missing? Tell the backup team. <a href="/settings">Notification settings</a></p>@endif
 `)

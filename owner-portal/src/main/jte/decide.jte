@@ -12,13 +12,13 @@
         @if(back)
           <li><span class="good">@template.kit.i("check")</span>${CertificationLabel.testSummary(test)}</li>
           <li><span class="good">@template.kit.i("check")</span>Read back and compared by hash<span class="num">all identical</span></li>
-      @for(var database : model.databaseResults())<li>@template.kit.i("info")<span><b class="path">${database.path()}</b>: ${database.message()}</span></li>@endfor
+      @for(var database : model.databaseResults())<li>@template.kit.i("info")<span><b class="path">${database.path()}</b>: ${stay.plain(database.message())}</span></li>@endfor
           @if(test.program() != null)<li><span class="good">@template.kit.i("check")</span>Started by ${test.program()}<span class="num">without an error</span></li>@endif
         @endif
         !{var label = model.jobModel().plan().selection().piece().facts().label();}@if(label.isWarning())<li><span class="bad">@template.kit.i("warn")</span>This backup is ${label.explained()}. It certifies nothing</li>@endif
         @if(!test.whole())<li><span class="warn">@template.kit.i("warn")</span>This backup does not have all of the system's data, so it certifies nothing</li>@endif
       </ul>
-      @template.hints(model.jobModel().job())
+      @template.hints(stay, model.jobModel().job())
       @if(!model.testProgramOutput().isEmpty())<p class="notice">@template.kit.i("info")<span class="said"><b>${test.program()} says:</b> ${String.join("\n", model.testProgramOutput())}</span></p>@endif
       @if(back && !test.job().equals(system.undecided()))<p>There is a newer test of ${system.name()}, which has deleted the folder of this one, so it certifies nothing. <a href="/tests">See the tests</a>.</p>
       @elseif(back)<p>Look for yourself before you answer: on ${model.jobModel().job().clientName()}, in <b class="path">${test.target()}</b>. That folder is deleted by the next test.</p>

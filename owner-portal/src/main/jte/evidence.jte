@@ -7,7 +7,7 @@
 !{var system = model.system(); var standing = stay.certification(system); var verdict = system.verdict(); var at = "/systems/" + system.id();}
 @template.page(stay = stay, title = "Evidence for " + system.name(), at = "tests", content = @`
   <div class="filters"><span class="end row">
-    <a class="btn" href="${at}/test">@template.kit.i("seal")Test a restore</a>
+    @if(system.canTest() && model.history().points() != 0)<a class="btn" href="${at}/test">@template.kit.i("seal")Test a restore</a>@endif
     @if(verdict != null)<a class="btn" href="${at}/evidence.json">@template.kit.i("download")Export with signatures</a>@endif
     <button class="btn primary" type="button" data-print>@template.kit.i("print")Print or save as PDF</button>
   </span></div>

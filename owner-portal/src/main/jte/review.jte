@@ -23,10 +23,10 @@
           @if(counted.kept() > 0)<li>@template.kit.i("info")${PageFormat.count(counted.kept(), "file")} left untouched</li>@endif
           @if(step.overwritesFiles())<li><span class="warn">@template.kit.i("warn")</span>${PageFormat.count(counted.replaced(), "file")} would be overwritten<span class="num">can be undone for 7 days</span></li>
           @else<li><span class="good">@template.kit.i("check")</span>Nothing is overwritten</li>@endif
-          @if(!counted.caution().isEmpty() && job.state() == JobView.State.COMPLETE)<li><span class="warn">@template.kit.i("warn")</span><span>Its agent says: ${counted.caution()}</span></li>@endif
+          @if(!counted.caution().isEmpty() && job.state() == JobView.State.COMPLETE)<li><span class="warn">@template.kit.i("warn")</span><span>Its agent says: ${stay.plain(counted.caution())}</span></li>@endif
         </ul>
       @endif
-      @template.hints(job)
+      @template.hints(stay, job)
       @if(step.overwritesFiles() && !step.fileLogLines().isEmpty())
         <ul class="steps" aria-label="Files">@for(var line : step.fileLogLines())<li>@template.kit.i("file")<span class="path">${line.path()} <span class="soft">${line.message()}</span></span></li>@endfor</ul>
         @if(step.fileLogLines().size() == RestoreJobPageModel.ROWS_PER_PAGE)<p class="note">These are the first ${RestoreJobPageModel.ROWS_PER_PAGE}.</p>@endif
@@ -34,7 +34,7 @@
       @if(model.canStart() && step.overwritesFiles())<label class="choice"><input type="checkbox" name="overwrite" required><span>Overwrite them</span><small>What they hold now is saved first.</small></label>@endif
       <div class="row">
         @if(model.canStart())<button class="btn ${step.overwritesFiles() ? "danger" : "primary"}">${model.isTest() ? "Start the test" : model.isUndo() ? "Undo the restore" : step.buttonLabel()}</button>@endif
-        <a class="btn quiet" href="/systems/${model.system().id().toString()}/${model.isTest() ? "test" : "restore"}${model.isUndo() ? "" : "?point=" + chosen.piece().piece()}">Back</a>
+        <a class="btn quiet" href="${model.backLink(stay)}">Back</a>
       </div>
     @endif
   </form>

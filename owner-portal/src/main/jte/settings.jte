@@ -7,7 +7,7 @@
 @template.page(stay = stay, title = "Settings", at = "settings", content = @`
   <form class="narrow center stack" method="post" action="/settings">@template.kit.csrf(stay)
     <h1>${kept.settings().to().isEmpty() ? "You get no messages" : switch (kept.settings().tell()) { case FAILURE -> "You are notified when something fails"; case ALWAYS -> "You are notified of every job"; case NEVER -> "You get no job notifications"; }}</h1>
-    @if(kept.problem() != null)<p class="notice warn">@template.kit.i("warn")<span class="path">Your last message has not arrived: ${kept.problem()}.</span></p>@endif
+    @if(kept.problem() != null)<p class="notice warn">@template.kit.i("warn")<span class="path">Your last message has not arrived: ${stay.plain(kept.problem() + ".")}</span></p>@endif
     <div class="field"><label for="to">Send messages to</label>
       <input id="to" name="to" value="${now.to()}" maxlength="1500" autocapitalize="off" spellcheck="false" aria-describedby="places" aria-invalid="${model.error().isEmpty() ? null : "true"}">
       @if(!model.error().isEmpty())<span class="error path" id="places" role="alert">${model.error()}</span>

@@ -16,7 +16,7 @@
     @endif
     <form class="stack" method="post" action="${at}/messages">@template.kit.csrf(stay)
       <div class="field"><label for="text">Your message</label><textarea id="text" name="text" maxlength="${OwnerApi.Writing.MOST_CHARS}" required></textarea></div>
-      <div class="row"><button class="btn primary">Send</button>@if(standing.badgeTone().equals("bad"))<a class="btn" href="${at}/test">@template.kit.i("seal")Test again</a>@endif</div>
+      <div class="row"><button class="btn primary">Send</button>@if(standing.badgeTone().equals("bad") && system.canTest())<a class="btn" href="${at}/test">@template.kit.i("seal")Test again</a>@endif</div>
     </form>
   </div>
 `)

@@ -48,7 +48,8 @@
         <td>${model.roles().getOrDefault(operator.name(), "unknown")}</td><td class="p2">@template.kit.time(visit, operator.until())</td><td class="p3"></td><td>@if(revokes && operator.problem() == null)@template.accounts.act("operator/revoke", operator.name(), "Revoke")@endif</td></tr>
     @endfor
   </tbody></table>
-  @if(model.hasNextPage())<p class="space"><a class="btn" href="/access?skip=${model.offset() + AccessPage.PAGE_SIZE}">The next ${AccessPage.PAGE_SIZE} of each list</a></p>@endif
+  @if(model.offset() > 0)<p class="space"><a class="btn quiet" href="/access">From the top</a></p>@endif
+      @if(model.hasNextPage())<p class="space"><a class="btn" href="/access?skip=${model.offset() + AccessPage.PAGE_SIZE}">The next ${AccessPage.PAGE_SIZE} of each list</a></p>@endif
 </section>
 <section class="block" aria-labelledby="h-sso">
   @if(model.ssoProvider().isEmpty())

@@ -1,3 +1,4 @@
+@import io.holdfast.web.page.PageText
 @import io.holdfast.node.cli.forms.*
 @import io.holdfast.node.console.*
 @import io.holdfast.node.console.actions.*
@@ -13,14 +14,14 @@
 <div class="head"><div><a class="crumb" href="/do">All commands</a>
   <h1>@if(outcome != null)<span class="${outcome.state().tone()}">@template.kit.tone(outcome.state().tone())</span> @endif${model.title()}</h1>
   @if(outcome == null)<p>${model.spec().description()}</p>@endif</div></div>
-@template.kit.error(model.error())
+@template.kit.error(error = form == null ? model.error() : form.withLabels(model.error()))
 @if(outcome != null)
   !{var run = outcome.run();}
   <div class="stack tight gap2" id="${running ? "running" : "output"}" data-live="${running ? "1" : null}">
     @if(form == null)@template.kit.cli(run.commandLine())@endif
     @for(var part : outcome.parts())
       @if(part.isJoinCommand())<div class="paste">@template.kit.cli(part.text())</div>
-      @elseif(form != null)<div class="notice said ${outcome.state().tone()} ${part.text().contains("  ") ? "mono" : ""}" role="alert">${part.text()}</div>
+      @elseif(form != null)<div class="notice said ${outcome.state().tone()} ${part.text().contains("  ") ? "mono" : ""}" role="alert">${PageText.of(form.withLabels(part.text()))}</div>
       @elseif(outcome.parts().size() > 1)<p class="said">${part.text()}</p>
       @else<pre class="log printed ${part.isTable() ? "columns" : "said"}" tabindex="0" role="region" aria-label="Output">${part.text()}</pre>@endif
     @endfor
@@ -45,7 +46,7 @@
     <div class="row"><button class="btn primary">Continue</button><a class="btn quiet" href="${back}">Cancel</a></div></form>
 @elseif(form != null)
   <form class="stack narrow" id="command" method="post" action="${path}"><input type="hidden" name="back" value="${model.returnPath()}">
-    @template.actions.fields(visit = visit, form = form, unfolded = model.needsSecret(), buttons = @`
+    @template.actions.fields(visit = visit, form = form, unfolded = model.needsSecret() || outcome != null && form.namesCollapsedField(outcome.run().stderr()), buttons = @`
       @if(model.mustRetypeSecret())<p class="warn">No passphrase or password is kept: type it again.</p>@endif
       @if(confirming)
         <input type="hidden" name="confirms" value="${outcome.run().id()}">

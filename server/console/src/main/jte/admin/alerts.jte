@@ -12,15 +12,16 @@
     @if(admin)<a class="btn primary" href="${AlertChannelPage.PATH}">@template.kit.i("plus")Add an alert…</a>@endif</div>
 </div>
 <section class="block" id="things" data-live><header><h2>Needs attention</h2></header>
-  @if(needs.total() == 0)<p class="soft">Nothing. A failed or missed backup, a stopped node or a full disk would appear here.</p>@else
+  @if(needs.total() == 0 && model.notes().isEmpty())<p class="soft">Nothing. A failed or missed backup, a stopped node or a full disk would appear here.</p>@else
     <ul class="steps asks">
       @for(var need : needs.rows())
         !{var todo = ActionItem.of(need);}
         <li><span class="warn">@template.kit.i("warn")</span><div><p>${todo.text()}.</p>@template.kit.cli(need.next())</div>
-          @if(!todo.page().equals("/alerts"))<a class="btn" href="${todo.page()}">${todo.button()}</a>@endif</li>
+          @if(!todo.page().equals("/alerts") && todo.isOpenTo(visit.rights()))<a class="btn" href="${todo.page()}">${todo.button()}</a>@endif</li>
       @endfor
-    </ul>
-    @template.admin.more(visit, needs, "things")
+        @template.kit.notes(visit, model.notes())
+      </ul>
+      @template.admin.more(visit, needs, "things")
   @endif
 </section>
 @if(model.channels().isPresent())

@@ -1,3 +1,4 @@
+@import io.holdfast.web.page.PageText
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageLinks
 @import io.holdfast.web.page.PageFormat
@@ -38,7 +39,7 @@
       @for(var entry : model.rows())
         <tr><td class="p3 soft">${entry.number() == 0 ? "–" : Long.toString(entry.number())}</td>
           <td><a href="${PageLinks.to("/audit", "who", entry.who())}">${entry.who().isEmpty() ? "(nobody)" : entry.who()}</a><small class="nowrap">@template.kit.time(visit, entry.time())</small></td>
-          <td class="anywhere">${entry.action()} <b>${entry.subject()}</b><small>${entry.remarks()}</small></td>
+          <td class="anywhere">${entry.action()} <b>${entry.subject()}</b><small>${PageText.of(entry.remarks())}</small></td>
           <td class="p2">${entry.where()}<small class="nowrap">${entry.node().isEmpty() ? "the cluster" : "at node " + entry.node()}</small></td>
           <td>@if(entry.result().equals("done"))<span class="state soft">@template.kit.i("check")done</span>@else@template.kit.badge(AuditLogPage.badgeTone(entry), entry.result())@endif</td></tr>
       @endfor

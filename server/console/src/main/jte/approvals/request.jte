@@ -1,3 +1,4 @@
+@import io.holdfast.web.page.PageText
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageLinks
 @import io.holdfast.node.console.approvals.*
@@ -9,7 +10,7 @@
 <div class="head" id="head" data-live="${model.error() == null}">
   <div>
     <p class="crumb"><a href="/approvals">Approvals</a></p>
-    <h1>${request.by()} ${model.isPending() ? "asks" : "asked"} to ${request.what()}</h1>
+    <h1>${request.by()} ${model.isPending() ? "asks" : "asked"} to ${PageText.of(request.what())}</h1>
     <p>@template.kit.badge(ApprovalRequestPage.badgeTone(request), ApprovalRequestPage.stateLabel(request)) Requested @template.kit.time(visit, request.asked())@if(!request.reason().isEmpty()): “${request.reason()}”@endif.
       @if(model.isPending())It expires @template.kit.time(visit, request.until()).@else ${request.outcome()}.@endif</p>
   </div>
@@ -17,7 +18,7 @@
 @template.kit.error(model.error())
 <section class="block" aria-labelledby="harm">
   <header><h2 id="harm">What it means</h2><span class="soft">${request.signed().isEmpty() ? "no approver has signed" : "signed by " + String.join(", ", request.signed())}</span></header>
-  <ul class="steps">@for(var line : request.harm())<li>@template.kit.i("warn")<span>${line}</span></li>@endfor</ul>
+  <ul class="steps">@for(var line : request.harm())<li>@template.kit.i("warn")<span>${PageText.of(line)}</span></li>@endfor</ul>
   @if(!request.details().isEmpty())<pre class="log space" tabindex="0" role="group" aria-label="All changes">${String.join("\n", request.details())}</pre>@endif
 </section>
 @if(model.isPending())

@@ -1,3 +1,4 @@
+@import io.holdfast.web.page.PageText
 @import io.holdfast.web.model.RestorePointChoices
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
@@ -27,14 +28,15 @@
 </div>
 <div id="standing" data-live>
   <p class="sentence gap2">@for(int i = 0; i < sentence.size(); i++)@if(i % 2 == 1)<b>${sentence.get(i)}</b>@else${sentence.get(i)}@endif@endfor</p>
-  !{var alert = model.ransomwareAlert(visit.status()).orElse(null);}
-  @if(alert != null)@template.backups.marked(visit, model.resource(), alert)@endif
-  @if(client.trouble() != null && (alert == null || !alert.what().equals(client.trouble())))
+  !{var alert = model.ransomwareAlert(visit.status()).orElse(null); var decisions = model.openDecisions(visit.status());}
+    @if(alert != null)@template.backups.marked(visit, model.resource(), alert)@endif
+  @if(client.trouble() != null && (alert == null || !alert.what().equals(client.trouble())) && decisions.stream().noneMatch(need -> need.what().equals(client.trouble())))
     <div class="notice bad gap2">@template.kit.i("cross")<div>${ActionItem.toPageText(client.trouble())}.</div>@if(!model.jobs().isEmpty())<a class="btn" href="/jobs/${model.jobs().getFirst().id().toString()}">See its newest job</a>@endif</div>
   @endif
-  @for(var gone : model.vanishedGuests(visit.status()))
-    <div class="notice warn gap2">@template.kit.i("warn")<div>${gone.what()}. @template.kit.cli(gone.next())</div></div>
-  @endfor
+  @for(var need : decisions)
+      <div class="notice warn gap2">@template.kit.i("warn")<div>${ActionItem.toPageText(need.what())}.
+        <div class="row space">@if(restores)@for(String link : ActionItem.restoreLinks(need))<a class="btn primary" href="${link}">Restore what came back</a>@endfor@endif@template.kit.remedy(visit, need)@template.kit.cli(need.next())</div></div></div>
+    @endfor
   @template.backups.unknown(model.history())
   @if(!days.isEmpty())
     <section class="block" aria-labelledby="days">
@@ -60,7 +62,7 @@
         <tbody>
         @for(var point : points.subList(0, Math.min(points.size(), model.maxBackupsShown())))
           <tr><td>@template.kit.time(visit, point.backupTime())@if(!point.lacks().isEmpty())<small class="bad">lacks ${JobLabels.abbreviate(String.join(", ", point.lacks()))}</small>@elseif(io.holdfast.standard.WalSource.isType(point.type()))<small class="soft">${model.walRange(point)}</small>@elseif(point.optional().containsKey("partial"))<small class="soft">some sources only</small>@endif
-              <small class="${point.facts().label().isWarning() ? "bad" : "soft"}">${point.facts().labelWords()}</small><small class="soft path">${point.facts().machineName()}</small>
+              <small class="${point.facts().label().isWarning() ? "bad" : "soft"}">${point.facts().labelWords()}<span class="soft path"> · ${point.facts().machineName()}</span></small>
               <small class="soft">${model.changeSummary(point)}</small></td>
             <td class="p3">${point.type().replace("files/", "")}</td><td class="num p2">${Sizes.of(point.sizeBytes())}</td>
             <td>@template.kit.badge(point.facts().isGone() ? "bad" : model.isAtBothSites(point) ? "good" : "warn", model.locationLabel(point))</td>
@@ -80,7 +82,7 @@
       <dt>Agent</dt><dd>@if(setUp.roaming())${plan.connected() == null ? "roaming" : plan.roamingWords()}; reported after ${io.holdfast.standard.TimeSpan.of(setUp.awayLimit())} without a backup@else${setUp.address().toString()}@endif</dd>
       <dt>At DR</dt><dd>${setUp.drAddress().map(Object::toString).orElse(setUp.roaming() ? "it dials DR, too" : "no stand-in: DR backs up the client itself if it answers and its group allows that")}@if(io.holdfast.node.console.setup.StandInPage.isAvailable(visit)) <a class="noprint" href="${here}/stand-in">${setUp.drAddress().isEmpty() ? "Add a stand-in" : "Change the stand-in"}</a>@endif</dd>
       <dt>Policy</dt><dd><a href="/policies">${client.policy()}</a>, of group ${client.group()}</dd>
-      <dt>Next</dt><dd>@if(plan.nextBackup() == null)none: ${plan.idle()}@else @template.kit.time(visit, plan.nextBackup())@endif</dd>
+      <dt>Next</dt><dd>@if(plan.nextBackup() == null)none; ${PageText.of(String.valueOf(plan.idle()))}@else @template.kit.time(visit, plan.nextBackup())@endif</dd>
       @if(plan.rpo() != null)<dt>RPO</dt><dd>${plan.rpo().target()}; would lose ${PageFormat.duration(plan.rpo().seconds())} now</dd>@endif
       @for(var wal : plan.shippedWal())<dt>WAL</dt><dd class="${wal.problem() == null ? "" : "bad"}">${wal.source()}: ${wal.words()}</dd>@endfor
       @if(plan.rto() != null)<dt>Restore within</dt><dd>${plan.rto().target()}</dd>@endif

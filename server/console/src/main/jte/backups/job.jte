@@ -1,3 +1,4 @@
+@import io.holdfast.web.page.PageText
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageLinks
@@ -37,7 +38,7 @@
   @endif
   @if(!model.message().isEmpty())
     !{var tone = job.outcome().equals("failed") ? "bad" : job.warnings() > 0 ? "warn" : ""; var hint = model.failureHint().orElse(null);}
-    <div class="notice gap2 ${tone}">@template.kit.tone(tone)<div><b>${model.message()}</b>@if(hint != null)<p>${hint.advice()}</p>@template.kit.cli(hint.command())@endif</div></div>
+    <div class="notice gap2 ${tone}">@template.kit.tone(tone)<div><b>${PageText.of(model.message())}</b>@if(hint != null)<p>${hint.advice()}</p>@template.kit.cli(hint.command())@endif</div></div>
   @endif
 </div>
 <div id="figures" data-live>

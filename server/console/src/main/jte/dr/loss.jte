@@ -1,3 +1,5 @@
+@import io.holdfast.standard.Permission
+@import io.holdfast.web.page.PageText
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageLinks
 @import io.holdfast.web.page.PageFormat
@@ -21,10 +23,10 @@
         <thead><tr><th>Client</th><th class="p2">Started</th><th class="num p2">Size</th><th>Outcome</th></tr></thead>
         <tbody>@for(var entry : rows.rows())
           !{var fate = DrPage.outcomeBadge(entry);}
-          <tr><td><a href="${PageLinks.clientPage(entry.clientName())}">${entry.clientName()}</a>@if(!fate.tone().equals("good"))<small>${entry.note()}</small>@endif</td>
+          <tr><td><a href="${PageLinks.clientPage(entry.clientName())}">${entry.clientName()}</a>@if(!fate.tone().equals("good"))<small>${PageText.of(entry.note())}</small>@endif</td>
             <td class="nowrap p2">@if(entry.started().micros() > 0)@template.kit.time(visit, entry.started())@else–@endif</td>
             <td class="num p2">${entry.sizeBytes() == 0 ? "–" : Sizes.of(entry.sizeBytes())}</td>
-            <td>@template.kit.badge(fate.tone(), fate.text())</td></tr>
+            <td>@template.kit.badge(fate.tone(), fate.text())@if(fate.tone().equals("good") && entry.piece() != null && visit.rights().may(Permission.RESTORE)) <a href="${PageLinks.to("/restore", "piece", entry.piece())}">Restore<span class="sr"> ${entry.clientName()}</span></a>@endif</td></tr>
         @endfor</tbody>
       </table>
       @template.dr.more(rows)

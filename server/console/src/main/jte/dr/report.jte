@@ -1,3 +1,4 @@
+@import io.holdfast.web.page.PageText
 @import io.holdfast.node.console.*
 @import io.holdfast.web.model.SiteStatusSummary
 @import io.holdfast.web.page.PageFormat
@@ -16,15 +17,15 @@
     @if(!report.corrupt().isEmpty())
       <div class="notice bad">@template.kit.i("cross")<div>The sites have different backups of the same job: ${FailoverChecklists.summarizeNames(report.corrupt().stream().map(c -> c.clientName()).toList())}. <a href="/storage#verify">Verify the stores.</a></div></div>
     @endif
-    @for(var note : report.allNotes())<p>${note}</p>@endfor
+    @for(var note : report.allNotes())<p>${PageText.of(note)}</p>@endfor
     @if(rows.total() > 0)
       <table>
         <thead><tr><th>Setting</th><th>Change</th><th class="num">Here</th></tr></thead>
         <tbody>@for(var setting : rows.rows())
           <tr><td><b>${setting.resource()}</b><small>${setting.type()}</small></td>
-            <td>${setting.detail()}
+            <td>${PageText.of(setting.detail())}
               @if(!setting.classification().equals("IDENTICAL"))@for(var field : setting.differences())
-                @if(!field.theirs().isEmpty() || setting.ours() != null)<small>${field.name()}: <b>${field.theirs()}</b>@if(setting.ours() != null) at ${lost}, <b>${field.ours()}</b> now@endif</small>@endif
+                @if(!field.theirs().isEmpty() || setting.ours() != null)<small>${field.name()}: <b>${PageText.of(field.theirs())}</b>@if(setting.ours() != null) at ${lost}, <b>${PageText.of(field.ours())}</b> now@endif</small>@endif
               @endfor@endif</td>
             <td class="num">
               @if(setting.classification().equals("IDENTICAL"))@template.kit.badge("good", "the same")

@@ -12,7 +12,7 @@
       <div class="lane ${sites.isDrActive() ? "back" : ""}">backups${arrow}${behind > 0 ? PageFormat.count(behind) + " not at both sites" : sites.inSync() ? "none pending" : "catching up"}</div>
     @else
       <div class="lane cut"><svg viewBox="0 0 160 12" aria-hidden="true"><line x1="0" y1="6" x2="160" y2="6"/></svg>
-        @if(sites.hasOneSite())no copy@elseif(sites.areBothReachable())no leader@else no contact<br>for ${sites.outageDuration(sites.otherSite())}@endif</div>
+        @if(sites.hasOneSite())no copy@elseif(sites.areBothReachable())no leader@elseif(sites.isRestarting(sites.passive()))connecting@else no contact<br>for ${sites.outageDuration(sites.otherSite())}@endif</div>
     @endif
   </div>
   @if(sites.hasOneSite())

@@ -1,3 +1,4 @@
+@import io.holdfast.web.page.PageText
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageLinks
@@ -82,7 +83,7 @@
       <table>
         <thead><tr><th>What</th><th>Expires</th><th class="p2">Expired by</th>@if(keeps)<th><span class="sr">Action</span></th>@endif</tr></thead>
         <tbody>@for(var ending : rows.rows())
-          <tr><td>${ending.what()}</td><td>@template.kit.time(visit, ending.due())</td><td class="p2">${ending.who()}<small>${ending.reason()}</small></td>
+          <tr><td>${PageText.of(ending.what())}</td><td>@template.kit.time(visit, ending.due())</td><td class="p2">${ending.who()}<small>${PageText.of(ending.reason())}</small></td>
             @if(keeps)<td class="num"><a class="btn" href="${PageLinks.to("/do/undelete", "0", ending.id(), "back", "/storage")}">Keep it …</a></td>@endif</tr>
         @endfor</tbody>
       </table>

@@ -1,3 +1,4 @@
+@import io.holdfast.web.page.PageText
 @import io.holdfast.node.console.*
 @import io.holdfast.web.model.SiteStatusSummary
 @import io.holdfast.web.page.PageFormat
@@ -62,7 +63,7 @@
     <section aria-labelledby="w3">
       <h2 id="w3">Take over</h2>
       @if(state == State.REFUSED || state == State.NEEDS_FORCE && !sites.areBothReachable())
-        @for(var refusal : model.refusals())<div class="notice warn">@template.kit.i("warn")<div>${refusal}.</div></div>@endfor
+        @for(var refusal : model.refusals())<div class="notice warn">@template.kit.i("warn")<div>${PageText.of(refusal)}.</div></div>@endfor
       @endif
       @if(!visit.rights().may(Permission.MOVE))
         <p>That requires a DR operator or an administrator. <a href="/account">You are signed in as ${visit.userName()}.</a></p>

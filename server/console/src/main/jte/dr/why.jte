@@ -1,3 +1,4 @@
+@import io.holdfast.web.page.PageText
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageFormat
@@ -24,7 +25,7 @@
         <table>
           <thead><tr><th>Status</th><th>Why</th><th class="num">Size</th><th class="p2 barcell">Share</th></tr></thead>
           <tbody>@for(var group : store.groups())
-            <tr><td>${group.outcome().toLowerCase(java.util.Locale.ROOT)}</td><td>${group.reason()}</td><td class="num">${Sizes.of(group.bytes())}</td>
+            <tr><td>${group.outcome().toLowerCase(java.util.Locale.ROOT)}</td><td>${PageText.of(group.reason())}</td><td class="num">${Sizes.of(group.bytes())}</td>
               <td class="p2"><meter max="${Math.max(1, store.bytes())}" value="${group.bytes()}" aria-label="Share of the store"></meter></td></tr>
           @endfor</tbody>
         </table>

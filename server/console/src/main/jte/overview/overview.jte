@@ -28,11 +28,11 @@
     @if(model.topProblems().isEmpty() && model.notes().isEmpty())<p class="soft">@template.kit.i("check") Nothing.</p>@endif
     <ul class="steps asks">
       @for(var problem : model.topProblems())
-        !{var need = problem.item();}
-        <li><span class="${problem.critical() ? "bad" : "warn"}">@template.kit.i("warn")</span><div><a href="${need.page()}">${need.text()}.</a>@if(problem.similarCount() > 0) <a href="/alerts">And ${PageFormat.count(problem.similarCount())} more of this kind.</a>@endif</div><a class="btn" href="${need.page()}">${need.button()}</a></li>
+        !{var need = problem.item(); boolean isOpen = need.isOpenTo(visit.rights());}
+        <li><span class="${problem.critical() ? "bad" : "warn"}">@template.kit.i("warn")</span><div>@if(isOpen)<a href="${need.page()}">${need.text()}.</a>@else${need.text()}.@endif@if(problem.similarCount() > 0) <a href="/alerts">And ${PageFormat.count(problem.similarCount())} more of this kind.</a>@endif</div>@if(isOpen)<a class="btn" href="${need.page()}">${need.button()}</a>@endif</li>
       @endfor
-    </ul>
-    @for(var note : model.notes())<p class="note">${note}.</p>@endfor
+      @template.kit.notes(visit, model.notes())
+      </ul>
   </section>
   <section class="block" id="outcomes" data-live aria-label="Backups">
     <header><h2>Backups</h2></header>
@@ -79,7 +79,7 @@
     @endif
   </section>
   <section class="block" id="space" data-live aria-label="Storage" hidden="${model.stores().isEmpty()}">
-    <header><h2>Storage</h2><a href="/storage">What is kept</a></header>
+    <header><h2>Storage</h2>@if(visit.rights().may(Permission.VIEW))<a href="/storage">What is kept</a>@endif</header>
     <div class="stack">
       @for(var store : model.stores())
         !{long all = store.usedBytes() + store.freeBytes();}

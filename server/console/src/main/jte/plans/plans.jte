@@ -1,3 +1,4 @@
+@import io.holdfast.web.page.PageText
 @import io.holdfast.node.console.*
 @import io.holdfast.node.console.dr.*
 @import io.holdfast.standard.Permission
@@ -7,23 +8,23 @@
 @param PlansPage model
 @template.kit.page(visit = visit, title = "Recovery plans", content = @`
   !{boolean mayRun = visit.rights().maySomewhere(Permission.RESTORE); var copies = visit.status().warm();}
-  <h1>Recovery plans</h1>
+  <div class="head"><div><h1>Recovery plans</h1></div></div>
   @template.kit.error(model.error())
   @if(mayRun && !model.plans().isEmpty() && visit.sites().isDrActive())
-    <section class="block narrow">@template.plans.start(visit, model.plans())</section>
+    <section class="block"><div class="narrow">@template.plans.start(visit, model.plans())</div></section>
   @elseif(mayRun && !model.plans().isEmpty() && visit.sites().areBothReachable())
-    <details class="block narrow" open="${!visit.field("kind").isEmpty()}"><summary>Move a plan to the other site</summary>@template.plans.start(visit, model.plans())</details>
+    <details class="block fold" open="${!visit.field("kind").isEmpty()}"><summary>Move a plan to the other site</summary><div class="narrow space">@template.plans.start(visit, model.plans())</div></details>
   @endif
   @for(var plan : model.plans())
     <section class="block">
-      <header><h2>${plan.name()}</h2><span class="soft">${PageFormat.count(plan.clients().size(), "client")}: ${String.join(", then ", plan.steps())}</span>
+      <header><h2>${plan.name()}</h2><span class="soft">${PageFormat.count(plan.clients().size(), "client")} in ${PageFormat.count(plan.steps().size(), "step")}: ${String.join(", then ", plan.steps())}</span>
         @if(mayRun && !visit.sites().isDrActive())
           <form class="row" method="post" action="/plans/start">@template.kit.csrf(visit)
             <input type="hidden" name="plan" value="${plan.name()}">
             @template.kit.cli(PageLinks.command("plan", "test", plan.name()))
             <button class="btn">@template.kit.i("play")Test now<span class="sr"> ${plan.name()}</span></button></form>
         @endif</header>
-      @template.dr.checks(PlansPage.checks(plan))
+      @template.dr.checks(model.checks(plan, visit.sites().isDrActive()))
     </section>
   @else
     <p>There is no plan, and no client is critical. A plan restores and starts clients in order; write one for <code>holdfast apply</code>.</p>
@@ -47,7 +48,7 @@
         <thead><tr><th>Client</th><th>Source</th><th class="p2">Data of</th><th>State</th></tr></thead>
         <tbody>@for(var copy : copies)
           <tr><td>${copy.clientName()}</td><td class="mono">${copy.source()}</td>
-            <td class="p2">@if(copy.holds() != null)@template.kit.time(visit, copy.holds())@endif</td><td>${copy.summary()}</td></tr>
+            <td class="p2">@if(copy.holds() != null)@template.kit.time(visit, copy.holds())@endif</td><td>${PageText.of(copy.summary())}</td></tr>
         @endfor</tbody>
       </table>
     </section>

@@ -12,5 +12,5 @@
   @template.restore.carried(model.piece().piece(), "path", model.path(), "")
   @template.restore.client("Client that may read all of this backup", "via", model.viaClient(), model.clients().suggestedTargets(model.piece()))
   @template.restore.passphrase()
-  <div class="row"><button class="btn primary">Open the backup</button></div>
+  <div class="row"><button class="btn primary" data-shown>Open the backup</button></div>
 </form>

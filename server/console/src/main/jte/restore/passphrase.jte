@@ -1,3 +1,3 @@
 <div class="notice warn" id="seen">@template.kit.i("warn")<div><b>This node sees the passphrase,</b> which opens every backup. It does not store it. If the node may be compromised, restore with the command line on your own machine instead.</div></div>
-<div class="field"><label for="passphrase">The cluster's passphrase</label><input id="passphrase" name="passphrase" type="password" autocomplete="off" aria-describedby="not stored">
+<div class="field"><label for="passphrase">The cluster's passphrase</label><input id="passphrase" name="passphrase" type="password" autocomplete="off" aria-describedby="seen once">
   <span class="note" id="once">The client gets the key to all of this backup, whatever part you choose. Needed once in half an hour for the same backup and client.</span></div>

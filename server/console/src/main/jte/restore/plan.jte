@@ -1,3 +1,4 @@
+@import io.holdfast.web.page.PageText
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageFormat
@@ -10,5 +11,5 @@
 @template.kit.error(model.error())
 @if(!model.job().message().isEmpty() && (model.job().state() != JobView.State.COMPLETE || model.dryRunCounts().isEmpty()))
   !{String tone = model.job().state().succeeded() ? "warn" : "bad";}
-  <div class="notice ${tone}">@template.kit.tone(tone)<div>${model.job().message()}</div></div>
+  <div class="notice ${tone}">@template.kit.tone(tone)<div>${PageText.of(model.job().message())}</div></div>
 @endif

@@ -1,3 +1,4 @@
+@import io.holdfast.node.console.restore.RestoreDestinationPage
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageFormat
@@ -17,7 +18,7 @@
     @elseif(job.state().succeeded())
       <div class="notice good" role="status">@template.kit.i("check")<div>${Sizes.of(done.bytesRead())} written in ${PageFormat.duration(done.seconds())}.</div></div>
     @else
-      <p>What was written so far stays there. <a href="${model.plan().selection().destinationLink()}">Try again</a></p>
+      <p>What was written so far stays there. <a href="${RestoreDestinationPage.link(model.plan())}">Try again</a></p>
     @endif
     @template.restore.log(visit, model)
     <div class="row"><a class="btn" href="/jobs/${job.id().toString()}">${model.isRunning() ? "See or cancel the job" : "See the job"}</a>@if(!model.isRunning())@template.actions.undo(visit, job.id())@endif<a class="btn quiet" href="/restore">Restore something else</a></div>

@@ -1,3 +1,5 @@
+@import io.holdfast.web.page.PageText
+@import io.holdfast.node.console.restore.RestoreDestinationPage
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageFormat
@@ -6,7 +8,7 @@
 @param RestoreJobPageModel model
 @template.kit.page(visit = visit, title = "Restore", content = @`
   !{var chosen = model.plan().selection(); var job = model.job(); var counted = model.dryRunCounts().orElse(null);}
-  @template.restore.head(visit, model.title(), java.util.List.of("/restore", chosen.browseLink(), chosen.destinationLink()))
+  @template.restore.head(visit, model.title(), java.util.List.of("/restore", chosen.browseLink(), RestoreDestinationPage.link(model.plan())))
   <form method="post" action="/restore/jobs/${job.id().toString()}" class="stack narrow">@template.kit.csrf(visit)
     <input type="hidden" name="next" value="${model.next().toString()}">
     @template.restore.plan(visit, model)
@@ -25,7 +27,7 @@
           @if(counted.removed() > 0)<li><span class="warn">@template.kit.i("warn")</span>${PageFormat.count(counted.removed())} files and folders would be removed<span class="num">can be undone for 7 days</span></li>@endif
           @if(counted.replaced() > 0)<li><span class="warn">@template.kit.i("warn")</span>${PageFormat.count(counted.replaced(), "file")} would be overwritten<span class="num">can be undone for 7 days</span></li>
           @else<li><span class="good">@template.kit.i("check")</span>Nothing is overwritten</li>@endif
-          @if(!counted.caution().isEmpty() && job.state() == JobView.State.COMPLETE)<li><span class="warn">@template.kit.i("warn")</span><span>Its agent says: ${counted.caution()}</span></li>@endif
+          @if(!counted.caution().isEmpty() && job.state() == JobView.State.COMPLETE)<li><span class="warn">@template.kit.i("warn")</span><span>Its agent says: ${PageText.of(counted.caution())}</span></li>@endif
         </ul>
       @endif
       @template.restore.log(visit, model)
@@ -38,7 +40,7 @@
       @endif
       <div class="row">
         @if(possible)<button class="btn ${model.overwritesFiles() ? "danger" : "primary"}" autofocus="${!model.overwritesFiles() && job.state().succeeded()}">@template.kit.i("restore")${model.buttonLabel()}</button>@endif
-        <a class="btn quiet" href="${chosen.destinationLink()}">Back</a></div>
+        <a class="btn quiet" href="${RestoreDestinationPage.link(model.plan())}">Back</a></div>
     @endif
     @template.kit.cli(model.plan().command())
   </form>

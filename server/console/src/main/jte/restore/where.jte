@@ -25,6 +25,7 @@
     <div class="field if-folder"><label for="target">Folder</label><input id="target" name="target" class="mono" value="${model.target()}" spellcheck="false" aria-describedby="new"><span class="note" id="new">Empty or new.</span></div>
     <div class="stack if-other">
       @template.restore.client("Client that receives it", "client", model.client(), model.clients().suggestedTargets(piece))
+      <label><input type="checkbox" name="share" value="1" checked="${model.shares()}"> ${RestoreDestinationPage.SHARE_LABEL}, also what I have not chosen</label>
       @template.restore.passphrase()
     </div>
     <div class="row"><button class="btn primary">Continue</button><a class="btn quiet" href="${chosen.browseLink()}">Back</a></div>

@@ -1,3 +1,4 @@
+@import io.holdfast.web.page.PageText
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageLinks
 @import io.holdfast.web.page.PageFormat
@@ -37,7 +38,7 @@
       <span class="now">@template.kit.i("play")</span><div><b>The backup is running</b><small>@if(!backup.progress().phase().isEmpty())Now: ${backup.progress().phase()}. @endif<a href="/jobs/${backup.id().toString()}">See the job</a></small></div>
     @else
       <span class="now">@template.kit.i("right")</span><div><b>First backup</b>
-        @if(backup != null)<p class="bad">${backup.message()} <a href="/jobs/${backup.id().toString()}">See the job</a></p>@endif
+        @if(backup != null)<p class="bad">${PageText.of(backup.message())} <a href="/jobs/${backup.id().toString()}">See the job</a></p>@endif
         @if(!model.jobsError().isEmpty())<p class="warn">Its jobs are not known. ${model.jobsError()}</p>@endif
         @if(CommandRunner.canRun(visit, "backup"))
           <form class="space" method="post" action="${PageLinks.to("/start/backup", "client", model.name())}">@template.kit.csrf(visit)<button class="btn primary">Back up now</button></form>

@@ -1,3 +1,4 @@
+@import io.holdfast.web.page.PageText
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageLinks
 @import io.holdfast.web.page.PageFormat
@@ -17,7 +18,7 @@
     <form class="stack" id="draft" method="post" action="${address}#edit">@template.kit.csrf(visit)
       @for(var key : PolicyDraft.FIELD_KEYS)<input type="hidden" name="was.${key}" value="${draft.originalValues().get(key)}">@endfor
       @template.setup.keep(keep, draft.error())
-      <div class="field"><label for="rpo">Maximum data loss (RPO)</label><select id="rpo" name="rpo"><option value="">No target: the schedule alone</option>
+      <div class="field"><label for="rpo">Maximum data loss (RPO)</label><select id="rpo" name="rpo"><option value="">${draft.fieldValue("critical-rpo").isEmpty() ? "No target: the schedule alone" : "Only for critical clients: " + draft.fieldValue("critical-rpo")}</option>
         @for(var rpo : draft.rpoChoices())<option value="${rpo}" selected="${rpo.equals(draft.fieldValue("rpo"))}">${PolicySummaries.formatDuration(TimeSpan.parse(rpo))}</option>@endfor</select></div>
       <fieldset class="stack tight"><legend>A backup is green when it is</legend>
         @for(var level : GreenAt.values())
@@ -32,12 +33,12 @@
         <p class="sentence">This is not a rule yet.</p>
       @else
         <p class="sentence">${draft.calendar().summary()}</p>
-        @for(var said : draft.impactMessages())<p class="${draft.expiringBackups() > 0 ? "bad" : draft.expiringBackups() < 0 ? "warn" : "soft"}">${said}</p>@endfor
+        @for(var said : draft.impactMessages())<p class="${draft.expiringBackups() > 0 ? "bad" : draft.expiringBackups() < 0 ? "warn" : "soft"}">${PageText.of(said)}</p>@endfor
         <svg class="sim" viewBox="0 0 646 104" role="img" aria-label="Which daily backups of the last year are kept">
           @for(int i = 0; i < draft.calendar().days().size(); i++)!{var day = draft.calendar().days().get(i);}<rect class="${day.cssClass()}" x="${i / 7 * 12}" y="${i % 7 * 12 + 16}" width="10" height="10" rx="${day.keptByCurrent() && !day.keptByNew() ? 5 : 2}"><title>${day.date().toString()}</title></rect>@if(!day.monthLabel().isEmpty())<text x="${i / 7 * 12}" y="9">${day.monthLabel()}</text>@endif@endfor
         </svg>
         <p class="legend"><span><svg viewBox="0 0 9 9" aria-hidden="true"><rect class="f-accent" width="9" height="9" rx="2"/></svg>stays</span><span><svg viewBox="0 0 9 9" aria-hidden="true"><rect class="f-none" width="9" height="9" rx="2"/></svg>gone</span><span><svg viewBox="0 0 9 9" aria-hidden="true"><rect class="f-bad" width="9" height="9" rx="5"/></svg>kept now, not if you save</span></p>
-        <p class="note space">The newest backup of a client never expires automatically. Legal holds and locks always win.@if(!draft.fieldValue("retention-dr").isEmpty()) DR has its own retention: ${draft.fieldValue("retention-dr")}.@endif</p>
+        <p class="note space">The newest backup of a client never expires automatically. Legal holds and locks always win.@if(!draft.fieldValue("retention-dr").isEmpty()) DR has its own retention: ${PageText.of(draft.fieldValue("retention-dr"))}.@endif</p>
       @endif
     </div></div>
   </div>

@@ -35,7 +35,7 @@ public class AuditEvidenceController {
 
     @Get("/tests")
     HttpResponse<?> listRestoreTests(PortalRequest request) {
-        return request.render("tests", request.systems());
+        return request.render("tests", MyDataPage.fetchCards(request.api()));
     }
 
     @Get("/systems/{id}")

@@ -45,16 +45,22 @@ public record MyDataPage(List<Card> cards, Map<UUID, Row> jobs, int offset) {
         }
     }
 
-    static MyDataPage fetch(NodeApi api, int offset) {
+    /** Returns a card for each system, by name. */
+    static List<Card> fetchCards(NodeApi api) {
         Map<UUID, HistoryView.Client> histories =
                 api.history(new HistoryApi.Period(null, DailyStatusChart.DAYS)).clients().stream()
                         .collect(Collectors.toMap(HistoryView.Client::id, c -> c));
 
+        return api.systems().stream()
+                .flatMap(system ->
+                        Stream.ofNullable(histories.get(system.id()))
+                                .map(history -> new Card(system, history)))
+                .toList();
+    }
+
+    static MyDataPage fetch(NodeApi api, int offset) {
         List<Card> cards =
-                api.systems().stream()
-                        .flatMap(system ->
-                                Stream.ofNullable(histories.get(system.id()))
-                                        .map(history -> new Card(system, history)))
+                fetchCards(api).stream()
                         .sorted(Comparator.comparing(card -> !card.needsAttention()))
                         .toList();
         Map<UUID, Row> jobs = new HashMap<>();

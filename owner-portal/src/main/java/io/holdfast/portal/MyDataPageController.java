@@ -16,7 +16,7 @@ import java.util.UUID;
 @PageController
 public class MyDataPageController {
     /** A backup, running or ended. */
-    public record Backup(JobView job, Row row) {}
+    public record Backup(OwnerApi.Owned system, JobView job, Row row) {}
 
     @Get("/")
     HttpResponse<?> showMyData(PortalRequest request) {
@@ -54,7 +54,12 @@ public class MyDataPageController {
     HttpResponse<?> showJob(PortalRequest request, UUID id) {
         JobView job = request.api().job(id);
         return job.jobKind().writesBackup()
-                ? request.render("backup", new Backup(job, request.api().jobCourse(id).job()))
+                ? request.render(
+                        "backup",
+                        new Backup(
+                                request.system(String.valueOf(job.client())),
+                                job,
+                                request.api().jobCourse(id).job()))
                 : OwnerRestoreController.show(request, job);
     }
 

@@ -1,6 +1,8 @@
 package io.holdfast.portal;
 
+import io.holdfast.common.Uuids;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.BackupSharing;
 import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FindApi;
@@ -31,6 +33,7 @@ import io.micronaut.http.annotation.Post;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -65,7 +68,8 @@ public class OwnerRestoreController {
             List<EntryView> entries,
             String listingError,
             int offset,
-            boolean downloadable) {
+            boolean downloadable,
+            RestoreFormValues values) {
         public String versionsLink(EntryView file) {
             return PageLinks.to(
                     "/systems/" + system.id() + "/versions",
@@ -98,7 +102,8 @@ public class OwnerRestoreController {
             OwnerApi.Owned system,
             List<OwnerApi.Owned> otherTargets,
             String file,
-            FoundView found) {
+            FoundView found,
+            RestoreFormValues values) {
         /** Returns the versions, newest first. */
         public List<FoundView.Version> all() {
             return found.hits().stream().flatMap(hit -> hit.versions().stream()).toList();
@@ -127,6 +132,27 @@ public class OwnerRestoreController {
         /** Whether it is a restore test, or the dry run of one. */
         public boolean isTest() {
             return folderPrefix(system, jobModel.plan()).equals(OwnerApi.TEST);
+        }
+
+        /** Links to the form that led to this dry run, with its choices. */
+        public String backLink(PortalRequest request) {
+            String file = request.field("file");
+            return isUndo()
+                    ? "/"
+                    : PageLinks.to(
+                            "/systems/"
+                                    + system.id()
+                                    + (isTest()
+                                            ? "/test"
+                                            : file.isEmpty() ? "/restore" : "/versions"),
+                            "again",
+                            jobModel.job().id(),
+                            "file",
+                            file,
+                            "path",
+                            request.field("path"),
+                            "skip",
+                            request.field("skip"));
         }
 
         /** Describes the destination, for use in a sentence. */
@@ -207,10 +233,21 @@ public class OwnerRestoreController {
                 request.api()::listPieces, filter, "", Unclean.REFUSE, request.now());
     }
 
+    /** Reads the form's fields; after Back, those of the dry run that the field {@code again} names. */
+    private static RestoreFormValues formValues(PortalRequest request) {
+        return Uuids.parse(request.field("again"))
+                .map(request.api()::job)
+                .map(job ->
+                        RestoreFormValues.of(
+                                planOf(request, job), Objects.requireNonNull(job.client())))
+                .orElseGet(() -> RestoreFormValues.submitted(request, null));
+    }
+
     private static Choice readChoice(PortalRequest request, UUID id) {
+        RestoreFormValues values = formValues(request);
         OwnerApi.Owned system = request.system(id);
         RestorePointChoices known = backupChoices(request, id);
-        String wanted = request.field("point");
+        String wanted = values.point();
         // A version of a file may be older than all that are listed.
         Optional<PieceView> found =
                 wanted.isEmpty()
@@ -240,7 +277,8 @@ public class OwnerRestoreController {
                 List.of(),
                 "",
                 request.numberField("skip", 0),
-                false);
+                false,
+                values);
     }
 
     /** Returns the system in the field {@code to}, or by default the backup's own system. */
@@ -263,7 +301,12 @@ public class OwnerRestoreController {
 
     @Get("/systems/{id}/restore")
     HttpResponse<?> browse(PortalRequest request, UUID id) {
-        Choice c = readChoice(request, id);
+        Choice choice = readChoice(request, id);
+        return renderFolder(request, choice, choice.values());
+    }
+
+    private static HttpResponse<?> renderFolder(
+            PortalRequest request, Choice c, RestoreFormValues values) {
         List<EntryView> entries = List.of();
         String listingError = "";
         try {
@@ -304,7 +347,8 @@ public class OwnerRestoreController {
                         listingError,
                         c.offset(),
                         listingError.isEmpty()
-                                && DownloadResponse.isOffered(request.api(), c.backup().piece())));
+                                && DownloadResponse.isOffered(request.api(), c.backup().piece()),
+                        values));
     }
 
     @Get("/systems/{id}/changes")
@@ -335,6 +379,11 @@ public class OwnerRestoreController {
 
     @Get("/systems/{id}/versions")
     HttpResponse<?> showVersions(PortalRequest request, UUID id) {
+        return renderVersions(request, id, formValues(request));
+    }
+
+    private static HttpResponse<?> renderVersions(
+            PortalRequest request, UUID id, RestoreFormValues values) {
         OwnerApi.Owned system = request.system(id);
         String file = request.field("file");
         return request.render(
@@ -343,8 +392,8 @@ public class OwnerRestoreController {
                         system,
                         otherTargets(request, system),
                         file,
-                        request.api()
-                                .find(new FindApi.Search(file, true, id.toString(), null, 1))));
+                        request.api().find(new FindApi.Search(file, true, id.toString(), null, 1)),
+                        values));
     }
 
     @Post("/systems/{id}/restore")
@@ -400,27 +449,46 @@ public class OwnerRestoreController {
             String target,
             Overwrite overwrite) {
         var chosen = new RestoreSelection(choice.backup(), choice.backup().root(), names);
-        return start(request, new RestorePlan(chosen, to.id().toString(), target, overwrite), true);
-    }
-
-    private static HttpResponse<?> start(PortalRequest request, RestorePlan plan, boolean dryRun) {
+        var plan = new RestorePlan(chosen, to.id().toString(), target, overwrite);
+        String file = request.field("file");
+        if (plan.sharesMore() && !choice.values().shares()) {
+            var refused =
+                    RestoreFormValues.submitted(
+                            request,
+                            BackupSharing.refusal(
+                                    to.name(), "“" + RestoreFormValues.SHARE_LABEL + "”"));
+            return file.isEmpty()
+                    ? renderFolder(request, choice, refused)
+                    : renderVersions(request, choice.system().id(), refused);
+        }
+        // A job does not record where its form stood.
         return request.redirect(
-                "/jobs/" + request.api().startRestore(plan.toRequest(dryRun, null, null)).id());
+                PageLinks.to(
+                        start(request, plan, true),
+                        "file",
+                        file,
+                        "path",
+                        choice.path(),
+                        "skip",
+                        request.field("skip")));
     }
 
-    private static Restore fetchRestore(PortalRequest request, JobView job) {
+    /** Starts a job, and returns the address of its page. */
+    private static String start(PortalRequest request, RestorePlan plan, boolean dryRun) {
+        return "/jobs/" + request.api().startRestore(plan.toRequest(dryRun, null, null)).id();
+    }
+
+    private static RestorePlan planOf(PortalRequest request, JobView job) {
         UUID piece = job.piece();
         if (piece == null || job.jobKind() != JobKind.RESTORE) {
             throw ApiException.usage("That job is not a restore.", "Go back to your data.");
         }
+        return RestorePlan.of(job, request.api().piece(piece));
+    }
+
+    private static Restore fetchRestore(PortalRequest request, JobView job) {
         RestoreJobPageModel jobModel =
-                new RestoreJobPageModel(
-                        job,
-                        RestorePlan.of(job, request.api().piece(piece)),
-                        job.id(),
-                        false,
-                        0,
-                        null);
+                new RestoreJobPageModel(job, planOf(request, job), job.id(), false, 0, null);
         return new Restore(
                 request.system(jobModel.plan().selection().piece().client()),
                 jobModel,
@@ -473,19 +541,20 @@ public class OwnerRestoreController {
                     request, UndoCopy.of(plan.selection().piece().optional()).restore(), false);
         }
         // A copy gets a new folder, so that a resubmitted form does not fail on the existing one.
-        return start(
-                request,
-                tried.isCopy()
-                        ? new RestorePlan(
-                                plan.selection(),
-                                plan.client(),
-                                newFolder(
-                                        request,
-                                        tried.system(),
-                                        folderPrefix(tried.system(), plan)),
-                                Overwrite.REFUSE)
-                        : tried.jobModel().confirmedPlan(true),
-                false);
+        return request.redirect(
+                start(
+                        request,
+                        tried.isCopy()
+                                ? new RestorePlan(
+                                        plan.selection(),
+                                        plan.client(),
+                                        newFolder(
+                                                request,
+                                                tried.system(),
+                                                folderPrefix(tried.system(), plan)),
+                                        Overwrite.REFUSE)
+                                : tried.jobModel().confirmedPlan(true),
+                        false));
     }
 
     @Post("/jobs/{id}/undo")

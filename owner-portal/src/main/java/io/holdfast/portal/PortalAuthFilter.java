@@ -25,7 +25,7 @@ final class PortalAuthFilter extends AuthFilter<PortalRequest> {
     private final InstantSource clock;
 
     PortalAuthFilter(ApiNodeSelector nodeSelector, InstantSource clock) {
-        super(PortalRequest.class);
+        super(PortalRequest.class, clock);
         this.nodeSelector = nodeSelector;
         this.clock = clock;
     }

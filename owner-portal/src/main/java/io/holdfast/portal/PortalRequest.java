@@ -17,6 +17,7 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.web.model.SiteStatusSummary;
 import io.holdfast.web.page.ErrorPages;
 import io.holdfast.web.page.PageFormat;
+import io.holdfast.web.page.PageText;
 import io.holdfast.web.page.SignInForms;
 import io.holdfast.web.page.WebExchange;
 import io.micronaut.http.HttpRequest;
@@ -145,6 +146,11 @@ public final class PortalRequest extends WebExchange {
                 : formatTime(at);
     }
 
+    /** Rewords a message of the cluster for an owner. */
+    public String plain(String message) {
+        return PageText.withoutCommands(message, this::formatTime);
+    }
+
     public Recoverability recoverability(HistoryView.Client history) {
         return Recoverability.of(history, zonedNow(), dateStyle());
     }
@@ -229,10 +235,10 @@ public final class PortalRequest extends WebExchange {
     public MutableHttpResponse<?> errorPage(
             HttpStatus code, String title, String message, String next) {
         String advice =
-                next.matches(".*\\bholdfast\\b.*")
-                        ? "If this persists, tell the backup team."
-                        : next;
-        return renderTemplate("problem", new ErrorPages.Shown(title, message, advice, isSignedIn()))
+                PageText.namesCommand(next) ? "If this persists, tell the backup team." : next;
+        return renderTemplate(
+                        "problem",
+                        new ErrorPages.Shown(title, plain(message), advice, isSignedIn()))
                 .status(code);
     }
 }

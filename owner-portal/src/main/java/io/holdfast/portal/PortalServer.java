@@ -69,7 +69,8 @@ public final class PortalServer implements PortalRunner {
                                         LOG.error(
                                                 "{}",
                                                 why.replace("console", "portal")
-                                                        .replace("node", "portal"))));
+                                                        .replace("node", "portal"))),
+                        InstantSource.system());
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(server::close));
         System.out.println(
                 "Portal " + tls.identity().id() + " listens on https://" + config.listen());
@@ -82,7 +83,8 @@ public final class PortalServer implements PortalRunner {
             ApiNodeSelector nodeSelector,
             JobStatsStore stats,
             JobFeedConsumer feedConsumer,
-            HttpsCertificate certificate)
+            HttpsCertificate certificate,
+            InstantSource clock)
             throws IOException {
         return PageServer.start(
                 PortalConfig.ENABLED_PROPERTY,
@@ -92,6 +94,6 @@ public final class PortalServer implements PortalRunner {
                 stats,
                 feedConsumer,
                 certificate,
-                InstantSource.system());
+                clock);
     }
 }

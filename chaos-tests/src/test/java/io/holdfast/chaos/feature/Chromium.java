@@ -49,6 +49,18 @@ final class Chromium implements AutoCloseable {
                 .concat(document.querySelector('img[onerror]') ? ['text has become markup'] : [])\
             """;
 
+    /** Exact forms that belong in logs and command lines only: microseconds, ISO durations, byte counts and constants. */
+    private static final Pattern RAW_TEXT =
+            Pattern.compile(
+                    "\\d\\.\\d{6}Z|\\bP\\d+D\\b|\\bPT\\d+[HMS]|\\d[\\d,]{3,} bytes|\\b(?!HOLDFAST)[A-Z]{4,}(_[A-Z]+)+\\b");
+
+    private static final String PROSE =
+            """
+            () => { const page = document.body.cloneNode(true);
+              page.querySelectorAll('code, pre, .log, .mono, .field, textarea').forEach(exact => exact.remove());
+              return page.textContent; }\
+            """;
+
     private static final String FORMS =
             """
             Object.fromEntries([...document.querySelectorAll('form[method=post]')].map(form =>
@@ -211,6 +223,9 @@ final class Chromium implements AutoCloseable {
     private void lookOnce(String name) {
         page.evaluate("() => {" + axe + "}");
         judge(name, null);
+        RAW_TEXT.matcher((String) page.evaluate(PROSE))
+                .results()
+                .forEach(raw -> faults.add(name + ": raw text " + raw.group()));
         ((Map<?, ?>) page.evaluate(FORMS))
                 .forEach((to, fields) -> forms.putIfAbsent((String) to, (String) fields));
         dress(ColorScheme.DARK, 390);

@@ -94,7 +94,9 @@ abstract class ConsoleFixture {
         browser.look("first-password");
         browser.type("New password", PASSWORD);
         browser.type("Repeat password", PASSWORD);
-        browser.press("Set it");
+        // The link works once, so a second click must not replace the first one's answer.
+        browser.control("Set it").dblclick();
+        browser.await(browser.page.getByText("Your password is set"));
     }
 
     void signIn(String user, String password) {

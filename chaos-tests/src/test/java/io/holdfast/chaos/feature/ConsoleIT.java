@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.microsoft.playwright.options.RequestOptions;
+import com.microsoft.playwright.options.SelectOption;
 import io.holdfast.drill.tree.TreeMutator;
 import io.holdfast.node.console.ConsoleMenu;
 import io.holdfast.web.page.PageLinks;
@@ -116,6 +117,11 @@ class ConsoleIT extends ConsoleFixture {
         browser.press("What changed");
         browser.await(browser.page.getByText("1 added (5 B)"));
         browser.look("changes");
+        browser.field("Since the backup").selectOption(new SelectOption().setIndex(1));
+        assertThat(browser.page.locator(".tree[inert]").count())
+                .as("links to the backup that is no longer selected")
+                .isOne();
+        browser.press("Compare");
         browser.press("new");
         assertThat(browser.download("Download").path()).hasContent("added");
 
@@ -143,6 +149,10 @@ class ConsoleIT extends ConsoleFixture {
         browser.await("Where should it go");
         browser.type("Folder", temp.resolve(name).toString());
         browser.look(name + "-where");
+        assertThat(browser.field("Client that receives it").isVisible()).isFalse();
+        browser.field("Another client").check();
+        browser.look(name + "-where-other");
+        browser.field("Beside the original").check();
         browser.press("Continue");
         browser.await(browser.control("Restore 1 file"));
         browser.look(name + "-review");

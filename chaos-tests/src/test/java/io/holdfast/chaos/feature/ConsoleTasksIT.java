@@ -50,6 +50,7 @@ class ConsoleTasksIT extends ConsoleFixture {
                 actOnSeveralClients();
                 exportNamesWhoHasAccess();
                 testAPlan();
+                followTheMenuWithAScope();
                 takeOver();
                 runThePlan();
             });
@@ -152,11 +153,10 @@ class ConsoleTasksIT extends ConsoleFixture {
         browser.press("Retire 2 clients");
 
         actOnAll("app", "Back up");
-        browser.press("Back up 2 clients");
-        browser.await("0 of 2 backups started");
-        assertThat(browser.page.locator("main [role=alert]").innerText())
-                .contains("app1 is retired", "app2 is retired");
-        browser.look("clients-not-started");
+        browser.await("There is nothing to do");
+        assertThat(browser.page.locator("#skipped").innerText())
+                .contains("retired", "app1", "app2");
+        browser.look("clients-nothing-to-do");
 
         actOnAll("app", "Resume");
         browser.press("Resume 2 clients");
@@ -288,6 +288,11 @@ class ConsoleTasksIT extends ConsoleFixture {
         browser.open("/takeover");
         browser.await(browser.control("Run the plan"));
         browser.look("plan-after-takeover");
+        browser.field("Recovery plan").selectOption("shop");
+        browser.page.evaluate("async () => { served.clear(); await refresh(); }");
+        assertThat(browser.field("Recovery plan").inputValue())
+                .as("after a live update")
+                .isEqualTo("shop");
         browser.type("Type the name", "acme");
         browser.press("Run the plan");
         browser.await(browser.control("Skip it"));
@@ -305,14 +310,37 @@ class ConsoleTasksIT extends ConsoleFixture {
         Path plan =
                 Files.writeString(
                         temp.resolve("shop.yaml"),
-                        "plans: {shop: {steps: [{name: database, restore: db1, start: missing}]}}");
+                        "plans: {shop: {steps: [{name: database, restore: db1, start: missing}]}, blog: {steps: [{name: web, restore: db1, start: missing}]}}");
         holdfast(own("apply --yes -f " + plan));
         browser.open("/plans");
         browser.await(browser.page.getByText("db1 is not warm"));
         browser.look("plans");
-        browser.press("Test now");
+        browser.press("Test now\\s+shop");
         browser.await(browser.page.getByText("There is no program missing"));
         browser.look("plan-test");
+    }
+
+    private void followTheMenuWithAScope() throws IOException {
+        Files.writeString(temp.resolve("password"), PASSWORD);
+        holdfast(
+                own(
+                        "user add sam --role backup-operator --password-file @password --passphrase-file @passphrase"));
+        assertThat(says("user set sam --role viewer:group=standard --passphrase-file @passphrase"))
+                .contains("Before: backup operator");
+        browser.open("/access");
+        browser.press("Change\\s+sam");
+        assertThat(browser.field("Roles for some").inputValue()).isEqualTo("viewer:group=standard");
+        browser.open("/account");
+        browser.press("Sign out");
+        signIn("sam", PASSWORD);
+        browser.look("scoped");
+        List<String> menu =
+                browser.page.locator("#nav a").all().stream()
+                        .map(link -> link.getAttribute("href"))
+                        .toList();
+        assertThat(menu)
+                .contains("/clients")
+                .allSatisfy(path -> assertThat(browser.open(path)).as(path).isEqualTo(200));
     }
 
     private void takeOver() throws Exception {

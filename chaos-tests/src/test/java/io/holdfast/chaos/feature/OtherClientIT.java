@@ -10,6 +10,7 @@ import io.holdfast.node.api.JobView;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** One client and another's data: theirs alone, but for whoever has the passphrase. */
@@ -46,6 +47,19 @@ class OtherClientIT {
                             "d0");
             assertThat(part.exit()).isEqualTo(3);
             assertThat(part.err()).contains("--share-backup");
+            String[] job = {
+                "job",
+                "run",
+                cluster.local(44) + ":6543?READ:piece:" + piece,
+                cluster.local(23) + ":3456?WRITE:from:d0?" + target
+            };
+            assertThat(cluster.says(3, job)).contains("--share-backup");
+            assertThat(
+                            cluster.says(
+                                    2,
+                                    Stream.concat(Stream.of(job), Stream.of("--share-backup"))
+                                            .toArray(String[]::new)))
+                    .contains("A passphrase is needed");
             assertThat(target).doesNotExist();
 
             JobView given =

@@ -180,6 +180,9 @@ class PortalIT extends PortalFixture {
         browser.await("Restored");
         assertThat(newest("copy-").resolve("d1/file 1")).hasSize(1317);
         assertThat(newest("copy-").resolve("d2")).doesNotExist();
+        assertThat(holdfast(0, "jobs").lines().filter(line -> line.contains("dry-run")))
+                .as("the previews")
+                .hasSize(4);
     }
 
     private void avoidABadBackup() throws Exception {

@@ -163,6 +163,14 @@ class PortalTeamIT extends PortalFixture {
         browser.field("Another of my systems").check();
         browser.look("portal-versions");
         browser.press("Continue");
+        assertThat(main()).contains("lab would get the key to all of this backup");
+        browser.look("portal-share-refused");
+        browser.field("That system may read all").check();
+        browser.press("Continue");
+        browser.await("Ready to restore");
+        browser.press("Back");
+        assertThat(browser.page.locator("input[name=point]").last().isChecked()).isTrue();
+        browser.press("Continue");
         browser.await("Ready to restore");
         browser.press("Restore 1 file");
         browser.await("Restored 1 file to lab");

@@ -19,15 +19,13 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.UndoApi;
 import io.holdfast.node.jobs.OwnerRestoreParams;
 import io.holdfast.node.state.ClientOwnership;
+import io.holdfast.node.state.OwnerJobLimits;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
-import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.JobKind;
-import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -43,12 +41,6 @@ import org.jspecify.annotations.Nullable;
  * like nonexistent ones. One instance per call.
  */
 final class OwnerAccessRules {
-    /** Per client in 24 hours. Under a policy that keeps a fixed number of backups, each new backup expires an old one. */
-    static final int MAX_BACKUPS_PER_DAY = 3;
-
-    /** Per client in 24 hours, whatever the outcome, because the cluster state keeps a limited number of jobs. */
-    static final int MAX_JOBS_PER_DAY = 60;
-
     private static final int MAX_LISTED_BACKUPS = 500;
     private static final int MAX_HISTORY_DAYS = 31;
 
@@ -339,32 +331,10 @@ final class OwnerAccessRules {
                         client.id());
         List<JobRecord> others =
                 state.jobsOf(client.id()).stream().filter(job -> !job.id().equals(id)).toList();
-        if (others.stream()
-                .anyMatch(job -> job.state() == JobState.OPEN && job.kind().equals(kind))) {
-            throw busy(
-                    "A " + kind + " of " + client.name() + " is running",
-                    "Wait until it has ended");
-        }
-        long since = Micros.of(now.minus(Duration.ofDays(1)));
-        List<JobRecord> today =
-                others.stream()
-                        .filter(job ->
-                                job.openedMicros() > since && ClientOwnership.isOwnerJob(job))
-                        .toList();
-        if (kind.equals("backup")
-                && today.stream().filter(job -> job.row().isPresent()).count()
-                        >= MAX_BACKUPS_PER_DAY) {
-            throw busy(
-                    "%s was backed up %s times by its owners within a day"
-                            .formatted(client.name(), MAX_BACKUPS_PER_DAY),
-                    "For more, ask the backup team");
-        }
-        if (today.size() >= MAX_JOBS_PER_DAY) {
-            throw busy(
-                    "The owners of %s have started %s jobs within a day"
-                            .formatted(client.name(), MAX_JOBS_PER_DAY),
-                    "For more, ask the backup team");
-        }
+        OwnerJobLimits.refusal(client.name(), others, kind, now)
+                .ifPresent(refusal -> {
+                    throw refusal;
+                });
         return id;
     }
 
@@ -377,10 +347,6 @@ final class OwnerAccessRules {
     private static ApiException refusal(String action) {
         return ApiException.forbidden(
                 "Refused: a data owner may not " + action, "Ask the backup team for it");
-    }
-
-    private static ApiException busy(String reason, String hint) {
-        return ApiException.refused(reason, hint);
     }
 
     private static ApiException notFound(String what) {

@@ -18,6 +18,7 @@ import io.holdfast.node.jobs.ScheduledJobIds;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.state.ClientOwnership;
+import io.holdfast.node.state.OwnerJobLimits;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Resource;
@@ -215,7 +216,7 @@ class OwnerAccessRulesTest {
         fixture.now = Instant.ofEpochMilli(fixture.cluster.now() / 1000);
         ThrowingCallable backUp =
                 () -> bob.startBackup(new Requests.Backup("www", null, "full", null));
-        for (int i = 0; i < OwnerAccessRules.MAX_JOBS_PER_DAY; i++) {
+        for (int i = 0; i < OwnerJobLimits.MAX_JOBS_PER_DAY; i++) {
             fixture.ownersJob(
                     i, () -> assertThatThrownBy(backUp).hasMessageContaining("is running"));
         }

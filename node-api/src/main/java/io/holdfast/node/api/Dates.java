@@ -2,6 +2,7 @@ package io.holdfast.node.api;
 
 import java.time.LocalDate;
 import java.time.ZoneId;
+import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
@@ -24,6 +25,9 @@ public enum Dates {
     /** 2026-12-03 22:00. */
     ISO("ISO 8601", "en", "uuuu-MM-dd", " HH:mm");
 
+    private static final DateTimeFormatter ZONE_FORMAT =
+            DateTimeFormatter.ofPattern(" z", Locale.ENGLISH);
+
     private final String title;
     private final DateTimeFormatter dateFormat;
     private final DateTimeFormatter dateTimeFormat;
@@ -45,8 +49,9 @@ public enum Dates {
         return dateFormat.format(date);
     }
 
-    /** Formats a date and time. */
+    /** Formats a date and time, with the zone. */
     public String time(Moment at, ZoneId zone) {
-        return dateTimeFormat.format(at.toInstant().atZone(zone));
+        ZonedDateTime time = at.toInstant().atZone(zone);
+        return dateTimeFormat.format(time) + ZONE_FORMAT.format(time);
     }
 }

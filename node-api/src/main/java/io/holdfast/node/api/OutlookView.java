@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param unmapped what would be needed there, and has no address there
  * @param rehearsals the newest first, at most {@value #MOST_REHEARSALS}
  * @param rehearsalTimes of the schedules that start one: {@code 0 4 * * 0 (UTC)}
+ * @param lastJobEvent when a job that this node knows of last began or ended; absent without one
  */
 public record OutlookView(
         List<LossLedgerView.Entry> atRisk,
@@ -23,7 +24,8 @@ public record OutlookView(
         int othersWaiting,
         List<IdentifierView> unmapped,
         List<Rehearsal> rehearsals,
-        List<String> rehearsalTimes) {
+        List<String> rehearsalTimes,
+        @Nullable Moment lastJobEvent) {
     /** The maximum number of rehearsals listed. Older reports remain in the cluster state. */
     public static final int MOST_REHEARSALS = 8;
 

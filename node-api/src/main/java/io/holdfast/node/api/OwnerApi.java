@@ -89,6 +89,8 @@ public interface OwnerApi {
      * @param running its open jobs, except dry runs
      * @param troubled its newest backup, if that failed or has warnings
      * @param undecided its newest restore test, if that has ended and awaits a verdict
+     * @param backupRefusal why its owners cannot start a backup now; absent if they can, and before release 0.5
+     * @param cancellable the running jobs that owners have started; absent before release 0.5
      */
     record Owned(
             UUID id,
@@ -111,7 +113,26 @@ public interface OwnerApi {
             @Nullable Moment until,
             List<UUID> running,
             @Nullable UUID troubled,
-            @Nullable UUID undecided) {}
+            @Nullable UUID undecided,
+            @Nullable String backupRefusal,
+            @Nullable List<UUID> cancellable) {
+        /** Whether it has no agent at the active site. */
+        public boolean waitsForMainSite() {
+            return idle != null && idle.startsWith("SUSPENDED_IN_DR");
+        }
+
+        public boolean canBackUp() {
+            return !retired && !waitsForMainSite() && backupRefusal == null;
+        }
+
+        public boolean canTest() {
+            return testFolder != null && !waitsForMainSite();
+        }
+
+        public boolean canCancel(UUID job) {
+            return cancellable == null || cancellable.contains(job);
+        }
+    }
 
     /**
      * A client assignment that the new owner has not accepted yet. It is in effect nonetheless.

@@ -288,7 +288,11 @@ public final class UserCommand {
             Saved<AccountView> saved =
                     accounts.replace(old, accounts.reissueCertificate(old, issuer));
             output.printSaved(
-                    saved, describeRole(saved.result()) + " This also applies to open sessions.");
+                    saved,
+                    describeRole(saved.result())
+                            + " Before: "
+                            + Rights.parse(old.rights()).title()
+                            + ". This also applies to open sessions.");
             return ExitCode.DONE;
         }
     }

@@ -64,6 +64,8 @@ public final class JobCommand {
         @Option(names = "--full", description = "For a backup: read every file.")
         private boolean full;
 
+        @Mixin private ShareBackupOption sharing = new ShareBackupOption();
+
         @Mixin private JobWaitOption waiting = new JobWaitOption();
 
         @Option(
@@ -165,7 +167,8 @@ public final class JobCommand {
             PieceView piece =
                     BackupSelection.find(cluster, input.param("piece").orElseThrow(), null).piece();
             requireStoredAt(piece, input);
-            String client = clientAt(cluster, target.endpoint()).id().toString();
+            ResourceView receiver = clientAt(cluster, target.endpoint());
+            String client = receiver.id().toString();
             Identifier place = Source.where(target);
             Optional<Source> named = Source.of(place);
             if (named.isEmpty()
@@ -179,9 +182,10 @@ public final class JobCommand {
                     target.param("from")
                             .or(() -> named.flatMap(n -> folderOf(piece, n)))
                             .orElse(null);
+            RestoreSpec spec = RestoreSpec.of(target);
+            sharing.check(piece, receiver, Objects.requireNonNullElse(from, ""), spec.include());
             String grant =
                     ReadGrantIssuer.issue(cluster, piece.piece(), client, passphraseFile, output);
-            RestoreSpec spec = RestoreSpec.of(target);
             var request =
                     new Requests.Restore(
                             piece.piece(),

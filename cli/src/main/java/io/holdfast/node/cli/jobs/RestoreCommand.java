@@ -14,7 +14,6 @@ import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.node.cli.support.TimeOptions;
-import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.RestoreSpec;
@@ -93,11 +92,7 @@ public final class RestoreCommand extends ApiCommand {
                     "Name or id of the client that receives it. Default: the backup's own client. It gets the key to all of that backup.")
     private @Nullable String targetClient;
 
-    @Option(
-            names = "--share-backup",
-            description =
-                    "With --to and a part of a backup: accept that the other client can read all of it.")
-    private boolean shareBackup;
+    @Mixin private ShareBackupOption sharing = new ShareBackupOption();
 
     @Option(
             names = "--target",
@@ -210,16 +205,12 @@ public final class RestoreCommand extends ApiCommand {
         if (at == null && !replays && choice.isNamedByClient(backupSpec)) {
             warnOfStrandedBackup(cluster, choice.piece(), output);
         }
-        if (targetClient != null
-                && !shareBackup
-                && isPart(choice, paths)
-                && !ResourceLookup.requireClient(cluster, targetClient)
-                        .id()
-                        .equals(choice.piece().client())) {
-            throw CliException.refused(
-                    "Client %s would get the key to all of this backup, not only to the part that you chose; nothing was restored."
-                            .formatted(targetClient),
-                    "Restore it to its own client, and copy it. Or accept that with --share-backup.");
+        if (targetClient != null) {
+            sharing.check(
+                    choice.piece(),
+                    ResourceLookup.requireClient(cluster, targetClient),
+                    choice.path(),
+                    paths);
         }
         String grant =
                 targetClient == null
@@ -242,18 +233,6 @@ public final class RestoreCommand extends ApiCommand {
                         undo.isGivenUp());
         JobView job = JobCommandSupport.start(cluster, id, api -> api.startRestore(request));
         return waiting.report(cluster, job, output);
-    }
-
-    private static boolean isPart(BackupSelection choice, List<String> includes) {
-        return !includes.isEmpty()
-                || (!choice.path().isEmpty()
-                        && choice.piece().facts().sources().stream()
-                                .anyMatch(source ->
-                                        !ClientResource.isIn(
-                                                Source.path(source),
-                                                choice.piece().root().replaceFirst("/$", "")
-                                                        + "/"
-                                                        + choice.path())));
     }
 
     /** The moment of {@code --until}, or of the target's {@code until}. Rejects two, as when one was pasted from an earlier error. */

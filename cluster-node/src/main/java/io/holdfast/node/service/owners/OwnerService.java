@@ -25,6 +25,7 @@ import io.holdfast.node.service.routing.LeaderRouter;
 import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.ClusterStateStore;
+import io.holdfast.node.state.OwnerJobLimits;
 import io.holdfast.node.state.OwnerPortalData;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.view.ApiViewFactory;
@@ -174,16 +175,22 @@ public final class OwnerService implements OwnerApi {
                         .filter(job -> job.state() != JobState.COMPLETE)
                         .map(JobRecord::id)
                         .orElse(null),
-                newest(jobs, OwnerRestoreParams::isRestoreTest)
-                        .filter(job -> job.openedMicros() > judged)
-                        // Each test deletes the folder of the one before, even if it is cancelled.
-                        .filter(job ->
-                                jobs.stream()
-                                        .filter(OwnerRestoreParams::isRestoreTest)
-                                        .noneMatch(
-                                                later -> later.openedMicros() > job.openedMicros()))
+                // Each test deletes the folder of the one before, even if it is cancelled.
+                jobs.stream()
+                        .filter(OwnerRestoreParams::isRestoreTest)
+                        .max(Comparator.comparingLong(JobRecord::openedMicros))
+                        .filter(job -> hasResult(job) && job.openedMicros() > judged)
                         .map(JobRecord::id)
-                        .orElse(null));
+                        .orElse(null),
+                OwnerJobLimits.refusal(
+                                view.name(), state.jobsOf(client.id()), "backup", clock.instant())
+                        .map(ApiException::getMessage)
+                        .orElse(null),
+                jobs.stream()
+                        .filter(job ->
+                                job.state() == JobState.OPEN && ClientOwnership.isOwnerJob(job))
+                        .map(JobRecord::id)
+                        .toList());
     }
 
     /** Returns the newest matching job that completed or failed. */

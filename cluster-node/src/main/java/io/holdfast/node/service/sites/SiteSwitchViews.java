@@ -52,7 +52,12 @@ public final class SiteSwitchViews {
                         .map(ScheduleResource::of)
                         .filter(ScheduleResource::isOfRehearsals)
                         .map(s -> s.cron() + " (" + s.zone() + ")")
-                        .toList());
+                        .toList(),
+                state.jobs().stream()
+                        .map(job -> Math.max(job.openedMicros(), job.endedMicros()))
+                        .max(Long::compare)
+                        .map(Moment::of)
+                        .orElse(null));
     }
 
     /** Returns the change that made the site active, ignoring later epochs that it opened while running alone. */

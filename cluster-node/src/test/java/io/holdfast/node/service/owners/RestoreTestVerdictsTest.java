@@ -8,11 +8,20 @@ import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.OwnerApi.Certification;
 import io.holdfast.node.health.HealthChecks;
 import io.holdfast.node.init.SealingKey;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.OwnerRestoreParams;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.service.SignedVerdicts;
+import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.ClusterStateStore;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Uuid7;
 import io.holdfast.transport.auth.TlsIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
@@ -23,6 +32,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -211,5 +221,44 @@ class RestoreTestVerdictsTest {
                         RestoreTestVerdicts.isEvidence(
                                 cluster.delete(TestCluster.CRIT).state(), all.getLast().id()))
                 .isFalse();
+    }
+
+    private JobRecord openTest(int number) {
+        CatalogRecord row =
+                cluster.complete(cluster.backup(TestCluster.CRIT, number)).row().orElseThrow();
+        Job restore =
+                JobPlanner.restore(
+                        row,
+                        cluster.lookup().client("crit"),
+                        RestoreSpec.to("/tests/test-" + number),
+                        ClientOwnership.jobId(new UUID(number, 0), TestCluster.CRIT));
+        return cluster.pass(Duration.ofMinutes(1))
+                .open(
+                        OwnerRestoreParams.withCopyParams(
+                                cluster.state(), restore, TestCluster.CRIT),
+                        "restore",
+                        TestCluster.CRIT,
+                        "");
+    }
+
+    @Test
+    void aTestAwaitsNoVerdictOnceALaterOneHasBegun() {
+        cluster.put(
+                        new OwnerResource(
+                                        "finance",
+                                        List.of("ada"),
+                                        Optional.of("/tests"),
+                                        Optional.empty())
+                                .toResource(new UUID(7, 7)))
+                .set(TestCluster.CRIT, Map.of("owner", "finance"));
+        JobRecord first = cluster.end(openTest(1), JobState.COMPLETE, "");
+        assertThat(after(0, "crit").undecided()).isEqualTo(first.id());
+        JobRecord second = openTest(2);
+        JobRecord scheduled = cluster.backup(TestCluster.CRIT, 3);
+        assertThat(after(0, "crit").running()).contains(scheduled.id());
+        assertThat(after(0, "crit").cancellable()).containsExactly(second.id());
+        assertThat(after(0, "crit").backupRefusal()).isEqualTo("A backup of crit is running");
+        cluster.end(second, JobState.CANCELLED, "");
+        assertThat(after(0, "crit").undecided()).isNull();
     }
 }

@@ -86,7 +86,8 @@ public record ChangesPageModel(
         return change.kind().equals("added") ? newer : older;
     }
 
-    public String nextPageLink(String address) {
+    /** Links to the page that skips so many changes. */
+    public String pageLink(String address, int offset) {
         return PageLinks.to(
                 address,
                 "point",
@@ -96,6 +97,6 @@ public record ChangesPageModel(
                 "folder",
                 path,
                 "skip",
-                skip + BrowseApi.ChangeList.MOST);
+                Math.max(0, offset));
     }
 }

@@ -3,6 +3,7 @@ package io.holdfast.web.model;
 import io.holdfast.node.api.JobSearchApi.Row;
 import io.holdfast.node.api.JobView;
 import io.holdfast.web.page.PageFormat;
+import io.holdfast.web.page.PageText;
 
 /** The texts that lists and pages show for a job. Pure. */
 public final class JobLabels {
@@ -69,7 +70,7 @@ public final class JobLabels {
         if (job.message().isEmpty()) {
             return job.warnings() == 0 ? "" : PageFormat.count(job.warnings(), "warning");
         }
-        return abbreviate(job.message());
+        return abbreviate(PageText.of(job.message()));
     }
 
     public static String abbreviate(String text) {

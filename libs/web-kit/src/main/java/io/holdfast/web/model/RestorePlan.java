@@ -1,5 +1,6 @@
 package io.holdfast.web.model;
 
+import io.holdfast.node.api.BackupSharing;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
@@ -50,6 +51,14 @@ public record RestorePlan(
         return RestoreSelection.relativize(selection.piece().root(), selection.folder());
     }
 
+    /** Whether another client gets the key to more than what is selected. */
+    public boolean sharesMore() {
+        PieceView piece = selection.piece();
+        return !client.equals(piece.client().toString())
+                && !client.equals(piece.clientName())
+                && BackupSharing.isPart(piece, relativeFolder(), selection.absolutePaths());
+    }
+
     public Requests.Restore toRequest(boolean dryRun, @Nullable UUID job, @Nullable String grant) {
         return new Requests.Restore(
                 selection.piece().piece(),
@@ -79,6 +88,9 @@ public record RestorePlan(
         }
         if (delete) {
             words.add("--delete");
+        }
+        if (sharesMore()) {
+            words.add("--share-backup");
         }
         return PageLinks.command(words.toArray(String[]::new));
     }

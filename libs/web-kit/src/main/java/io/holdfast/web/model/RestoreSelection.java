@@ -106,7 +106,8 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
 
     /** Returns the link to the page for browsing and selecting files. */
     public String browseLink() {
-        return PageLinks.to("/restore", "piece", piece.piece(), "path", path());
+        return PageLinks.to("/restore", "piece", piece.piece(), "path", path())
+                + (names.size() > 1 ? namesQuery() : "");
     }
 
     /** Links to the destination page, or to the browse page if the backup's root may be a file, which only the agent knows. */
@@ -114,8 +115,12 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
         return path().equals(piece.root()) && "1".equals(piece.optional().get("files"))
                 ? browseLink()
                 : PageLinks.to("/restore/where", "piece", piece.piece(), "folder", folder)
-                        + names.stream()
-                                .map(name -> "&name=" + PageLinks.urlEncode(name))
-                                .collect(Collectors.joining());
+                        + namesQuery();
+    }
+
+    private String namesQuery() {
+        return names.stream()
+                .map(name -> "&name=" + PageLinks.urlEncode(name))
+                .collect(Collectors.joining());
     }
 }

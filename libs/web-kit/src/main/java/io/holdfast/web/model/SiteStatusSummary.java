@@ -118,6 +118,11 @@ public record SiteStatusSummary(StandingView view) {
                 && view.now().micros() - change.at().micros() < SITE_LOST_AFTER.toNanos() / 1000;
     }
 
+    /** Whether a site is silent only because it has just handed over. */
+    public boolean isRestarting(Side side) {
+        return isSilent(side) && side.equals(passive()) && hasJustSwitchedOver();
+    }
+
     /** Whether this site is on standby, there is no leader, and the other site has been silent for {@link #SITE_LOST_AFTER}. */
     public boolean isTimeToTakeOver() {
         return hasAnyRole(thisSite(), "STANDBY")
@@ -138,7 +143,7 @@ public record SiteStatusSummary(StandingView view) {
 
     public String statusLabel(Side side) {
         boolean isActive = side.equals(active());
-        if (isSilent(side) && (isActive || !hasJustSwitchedOver())) {
+        if (isSilent(side) && !isRestarting(side)) {
             return isActive
                     ? "silent"
                     : view.abandoned() ? "given up" : hasFailedOver() ? "lost" : "silent";
@@ -169,7 +174,7 @@ public record SiteStatusSummary(StandingView view) {
         return switch (statusLabel(side)) {
             case "active" -> "live";
             case "in sync" -> "good";
-            default -> isSilent(side) ? "bad" : "warn";
+            default -> isSilent(side) && !isRestarting(side) ? "bad" : "warn";
         };
     }
 

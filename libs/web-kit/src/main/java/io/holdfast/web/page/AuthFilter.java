@@ -17,6 +17,7 @@ import io.micronaut.http.bind.binders.TypedRequestArgumentBinder;
 import io.micronaut.http.server.netty.NettyServerCustomizer;
 import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
+import java.time.InstantSource;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -29,9 +30,10 @@ public abstract class AuthFilter<E extends WebExchange> {
     private static final String FORM_ATTRIBUTE = "holdfast.form";
 
     private final Class<E> exchangeType;
-    private final RepeatedForms repeatedForms = new RepeatedForms();
+    private final RepeatedForms repeatedForms;
 
-    protected AuthFilter(Class<E> exchangeType) {
+    protected AuthFilter(Class<E> exchangeType, InstantSource clock) {
+        this.repeatedForms = new RepeatedForms(clock);
         this.exchangeType = exchangeType;
     }
 

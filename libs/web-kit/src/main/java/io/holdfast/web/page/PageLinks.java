@@ -17,12 +17,13 @@ public final class PageLinks {
     private PageLinks() {}
 
     /**
-     * A path with a query.
+     * Adds to a path's query.
      *
      * @param pairs name, value, name, value; one whose value is null or empty is left out
      */
     public static String to(String path, @Nullable Object... pairs) {
-        StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
+        StringJoiner query =
+                new StringJoiner("&", path.contains("?") ? "&" : "?", "").setEmptyValue("");
         for (int i = 0; i < pairs.length; i += 2) {
             String value = Objects.toString(pairs[i + 1], "");
             if (!value.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.holdfast.web.page;
 
+import com.google.common.base.Ticker;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.hash.HashCode;
@@ -9,6 +10,7 @@ import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MutableHttpResponse;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,9 +33,22 @@ final class RepeatedForms {
 
     private static final int MAX_SESSIONS = 1_000;
 
-    private final Cache<String, Submission> running = bySession(MAX_RUNNING);
-    private final Cache<String, Submission> answered = bySession(REPEAT_WINDOW);
-    private final Cache<String, Submission> justSent = bySession(DOUBLE_CLICK);
+    private final Cache<String, Submission> running;
+    private final Cache<String, Submission> answered;
+    private final Cache<String, Submission> justSent;
+
+    RepeatedForms(InstantSource clock) {
+        Ticker ticker =
+                new Ticker() {
+                    @Override
+                    public long read() {
+                        return TimeUnit.MILLISECONDS.toNanos(clock.millis());
+                    }
+                };
+        running = bySession(MAX_RUNNING, ticker);
+        answered = bySession(REPEAT_WINDOW, ticker);
+        justSent = bySession(DOUBLE_CLICK, ticker);
+    }
 
     /** @param answer empty if the form may be sent again, because it was refused or was a download */
     record Submission(String session, HashCode form, CompletableFuture<Optional<Answer>> answer) {
@@ -60,8 +75,9 @@ final class RepeatedForms {
         }
     }
 
-    private static Cache<String, Submission> bySession(Duration lifetime) {
+    private static Cache<String, Submission> bySession(Duration lifetime, Ticker ticker) {
         return CacheBuilder.newBuilder()
+                .ticker(ticker)
                 .expireAfterWrite(lifetime)
                 .maximumSize(MAX_SESSIONS)
                 .build();
@@ -112,9 +128,11 @@ final class RepeatedForms {
     /** Records the answer to a form. */
     synchronized void end(Submission done, HttpResponse<?> response) {
         Optional<Object> body = response.getBody().map(Object.class::cast);
-        boolean repeatable =
-                response.code() < HttpStatus.BAD_REQUEST.getCode()
-                        && body.map(byte[].class::isInstance).orElse(true);
+        // After a server error, the form may have been carried out.
+        boolean isRefusal =
+                response.code() / 100 == 4
+                        || response.code() == HttpStatus.SERVICE_UNAVAILABLE.getCode();
+        boolean repeatable = !isRefusal && body.map(byte[].class::isInstance).orElse(true);
         done.answer()
                 .complete(
                         repeatable

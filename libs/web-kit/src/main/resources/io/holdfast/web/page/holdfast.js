@@ -61,14 +61,21 @@ addEventListener('pageshow', () => selection());
 document.addEventListener('change', event => selection(event.target));
 
 // A choice that is not shown yet: buttons that would act on what is still shown wait for Show.
+const isChosen = select => select.selectedIndex !== Math.max(0, [...select.options].findIndex(option => option.defaultSelected));
 function unshown() {
-  const waits = $$('[data-shows] :is(select, input[type="date"])').some(field => field.options
-      ? field.selectedIndex !== Math.max(0, [...field.options].findIndex(option => option.defaultSelected))
-      : field.value !== field.defaultValue);
-  $$('[data-shown]').forEach(button => Object.assign(button, {disabled: waits, title: waits ? 'Press Show first' : ''}));
+  const waits = $$('[data-shows] :is(select, input[type="date"])').some(field => field.options ? isChosen(field) : field.value !== field.defaultValue);
+  $$('[data-shown]').forEach(part => Object.assign(part, part.matches('button') ? {disabled: waits, title: waits ? 'Press Show first' : ''} : {inert: waits}));
 }
 addEventListener('pageshow', unshown);
 document.addEventListener('change', unshown);
+
+// A sign-in link or code works once, and the browser would show the refusal of a second click.
+let signsIn = 0;
+document.addEventListener('submit', event => {
+  if (!event.target.closest('.login')) return;
+  if (Date.now() - signsIn < 3000) event.preventDefault();
+  else signsIn = Date.now();
+});
 
 // "/" finds, "g" and a letter goes: d disaster recovery, j jobs, c clients, r restore, p policies, o overview.
 const places = {o: '/', d: '/dr', j: '/jobs', c: '/clients', r: '/restore', p: '/policies'};

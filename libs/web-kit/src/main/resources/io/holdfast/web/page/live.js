@@ -6,7 +6,7 @@ const FOCUSABLE = 'a[href], button, input, select, textarea, summary, [tabindex]
 let heard = Date.now(), ended = Date.now(), took = 0, asking = false, leaving = 0, stream;
 let changed = Boolean($('#age').dataset.behind);
 
-const isTyped = field => field.type === 'checkbox' || field.type === 'radio'
+const isTyped = field => field.options ? isChosen(field) : field.type === 'checkbox' || field.type === 'radio'
     ? field.checked !== field.defaultChecked : field.value !== field.defaultValue;
 
 // What a person has opened, scrolled, typed or focused stays so.
@@ -19,7 +19,7 @@ function replace(part, fresh) {
   const alike = wanted => $$(FOCUSABLE, part).filter(control => key(control) === wanted);
   const twin = control => { const wanted = key(control), at = alike(wanted).indexOf(control); return () => alike(wanted)[at]; };
   const focused = twin(document.activeElement);
-  const typed = $$('input, textarea', part).filter(isTyped).map(field => [twin(field), field]);
+  const typed = $$('input, textarea, select', part).filter(isTyped).map(field => [twin(field), field]);
   const open = $$('details', part).map(details => details.open);
   const place = log => log.scrollHeight - log.scrollTop - log.clientHeight < 8 ? 1e9 : log.scrollTop;
   const scrolled = $$('.log', part).map(place), own = place(part);

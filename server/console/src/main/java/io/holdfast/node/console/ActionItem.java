@@ -1,24 +1,24 @@
 package io.holdfast.node.console;
 
-import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StatusView.Need;
-import io.holdfast.web.page.PageFormat;
+import io.holdfast.standard.Rights;
 import io.holdfast.web.page.PageLinks;
-import java.time.Instant;
-import java.time.format.DateTimeParseException;
+import io.holdfast.web.page.PageText;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
  * A problem from {@code status}, reworded for a page, with a button in place of its command. Pure.
  *
- * @param page where the user can resolve it
+ * @param page where the user can resolve it; empty for a note that only informs
  */
 public record ActionItem(String text, String button, String page) {
     private static final String CLIENT_PREFIX = "client ";
-    private static final Pattern TIMESTAMP_PATTERN =
-            Pattern.compile("\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\dZ");
+    private static final Pattern RESTORE_COMMAND_PATTERN =
+            Pattern.compile("holdfast restore '?([0-9a-f-]{36})");
     private static final Pattern JOB_COMMAND_PATTERN =
             Pattern.compile("holdfast jobs [0-9a-f-]{36}");
 
@@ -26,6 +26,8 @@ public record ActionItem(String text, String button, String page) {
     private static final List<Map.Entry<Pattern, String>> REPLACEMENTS =
             List.of(
                     replacement(" \\((holdfast[a-z ]+|--[a-z-]+)\\)", ""),
+                    replacement("(?s)\\. To get it: holdfast restore .*(?=\\. Merge what)", ""),
+                    replacement("^UNPROTECTED: this", "This"),
                     replacement("^RPO AT RISK", "Not safe at both sites"),
                     replacement("replication is [A-Z_]+, ", ""),
                     replacement("data piece", "backup"),
@@ -45,30 +47,65 @@ public record ActionItem(String text, String button, String page) {
         return Map.entry(Pattern.compile(regex), pageText);
     }
 
+    /** A problem without a remedy in the console leads to the page that shows its command. */
     public static ActionItem of(Need need) {
-        String text = toPageText(need.what());
+        CommandLink remedy = remedy(need).orElse(new CommandLink("Look", "/alerts"));
+        return new ActionItem(toPageText(need.what()), remedy.label(), remedy.page());
+    }
+
+    /** Returns the notes of the status, each with the form of its command. A user with a scope gets only one, about that scope, which is left out. */
+    public static List<ActionItem> ofNotes(StatusView status, boolean canViewAll) {
+        return canViewAll ? status.notes().stream().map(ActionItem::ofNote).toList() : List.of();
+    }
+
+    private static ActionItem ofNote(String note) {
+        return CommandLink.lastIn(note)
+                .map(link ->
+                        new ActionItem(
+                                toPageText(
+                                        note.replaceFirst("[.;] (Next|[Ss]ee): holdfast .*", "")),
+                                link.label(),
+                                link.page()))
+                .orElseGet(() -> new ActionItem(toPageText(note), "", ""));
+    }
+
+    private static Optional<CommandLink> remedy(Need need) {
         if (JOB_COMMAND_PATTERN.matcher(need.next()).matches()) {
-            return new ActionItem(text, "See why", "/jobs/" + lastWord(need.next()));
+            return to("See why", "/jobs/" + lastWord(need.next()));
         }
-        if (need.kind().matches("not-certified|owner-asks")) {
-            return new ActionItem(
-                    text,
-                    "Read and answer",
-                    PageLinks.to(
-                            "/do/owner/messages",
-                            "0",
-                            need.subject().substring(CLIENT_PREFIX.length())));
-        }
-        if (need.subject().startsWith(CLIENT_PREFIX)) {
-            return new ActionItem(
-                    text,
-                    "See the client",
-                    PageLinks.clientPage(need.subject().substring(CLIENT_PREFIX.length())));
-        }
+        String name = need.subject().substring(need.subject().indexOf(' ') + 1);
+        boolean isOfClient = need.subject().startsWith(CLIENT_PREFIX);
+        Optional<CommandLink> client = to("See the client", PageLinks.clientPage(name));
+        Optional<CommandLink> command = CommandLink.lastIn(need.next());
         return switch (need.kind()) {
-            case "active-silent", "waits" -> new ActionItem(text, "Go to takeover", "/takeover");
-            case "rpo-at-risk", "fenced", "returned", "not-shipped", "stuck" ->
-                    new ActionItem(text, "See the sites", "/dr");
+            case "agent-silent",
+                    "bad-backup",
+                    "empty-backup",
+                    "failed-backup",
+                    "future-backup",
+                    "incomplete-backup",
+                    "late-backup",
+                    "missed-backup",
+                    "program-failed",
+                    "rpo",
+                    "rto",
+                    "suspect-backup",
+                    "suspended",
+                    "test-due",
+                    "unconfirmed",
+                    "vanished",
+                    "wal-stopped",
+                    "warned-backup" ->
+                    client;
+            case "group-incomplete", "key-waits", "not-pushed", "orphaned", "warm-stopped" ->
+                    command;
+            case "not-certified", "owner-asks" ->
+                    to("Read and answer", PageLinks.to("/do/owner/messages", "0", name));
+            case "not-theirs" -> to("Choose its owner", PageLinks.to("/do/client/set", "0", name));
+            case "stranded-backup" -> to("See what may be lost", "/dr?show=loss");
+            case "active-silent", "waits" -> to("Go to takeover", "/takeover");
+            case "rpo-at-risk", "fenced", "not-shipped", "stuck" -> to("See the sites", "/dr");
+            case "returned" -> to("See the report", "/dr#report");
             case "bucket",
                     "damage",
                     "deletion-fails",
@@ -79,30 +116,54 @@ public record ActionItem(String text, String button, String page) {
                     "pool-member",
                     "storage-lost",
                     "record-not-copied" ->
-                    new ActionItem(text, "See the storage", "/storage");
-            case "no-alert" -> new ActionItem(text, "Add an alert", "/alerts");
-            case "rehearsal-due", "rehearsal-failed" ->
-                    new ActionItem(text, "See the rehearsals", "/dr");
-            case "mass-expiry" -> new ActionItem(text, "See what goes", "/storage");
-            case "group-incomplete" -> new ActionItem(text, "See the jobs", "/jobs");
-            case "address-chain" -> new ActionItem(text, "See the addresses", "/replication");
-            case "alarm", "audit-not-kept" -> new ActionItem(text, "See the audit log", "/audit");
-            case "row-set-aside" -> new ActionItem(text, "See the catalogs", "/catalogs");
-            case "clock", "console", "flood", "unreachable", "no-answer", "site-leaves" ->
-                    new ActionItem(text, "See the nodes", "/cluster");
-            case "certificate" -> new ActionItem(text, "See the certificates", "/keys");
+                    to("See the storage", "/storage");
+            case "unreachable" ->
+                    need.subject().startsWith("catalog")
+                            ? to("See the catalogs", "/catalogs")
+                            : to("See the storage", "/storage");
+            case "no-alert" -> to("Add an alert", "/alerts/channel");
+            case "alert-fails" ->
+                    to(
+                            "Change the alert",
+                            PageLinks.to(
+                                    "/alerts/channel",
+                                    "alert",
+                                    name.replaceFirst(" at node \\S+$", "")));
+            case "rehearsal-due", "rehearsal-failed" -> to("See the rehearsals", "/dr#rehearsals");
+            case "mass-expiry" -> to("See what goes", "/storage#endings");
+            case "address-chain" -> to("See the addresses", "/replication");
+            case "alarm" -> isOfClient ? client : to("See the audit log", "/audit");
+            case "audit-not-kept" -> to("See the audit log", "/audit");
+            case "row-set-aside" -> to("See the catalogs", "/catalogs");
+            case "clock" -> command.or(() -> to("See the nodes", "/cluster"));
+            case "console", "dial-in", "flood", "no-answer", "site-leaves" ->
+                    to("See the nodes", "/cluster");
+            case "certificate" -> isOfClient ? command : to("See the certificates", "/keys");
+            case "portal-ends" -> to("See the portals", "/do/portal/list");
             case "plan-stopped", "plan-test" ->
-                    new ActionItem(
-                            text,
-                            "See the run",
-                            "/plans/runs/" + PageLinks.urlEncode(lastWord(need.next())));
-            case "approval" ->
-                    new ActionItem(
-                            text,
-                            "Decide",
-                            "/approvals/" + PageLinks.urlEncode(lastWord(need.subject())));
-            default -> new ActionItem(text, "Look", "/alerts");
+                    to("See the run", "/plans/runs/" + PageLinks.urlEncode(lastWord(need.next())));
+            case "approval" -> to("Decide", "/approvals/" + PageLinks.urlEncode(name));
+            default -> Optional.empty();
         };
+    }
+
+    private static Optional<CommandLink> to(String label, String page) {
+        return Optional.of(new CommandLink(label, page));
+    }
+
+    /** Links to the backups that a problem's text advises to restore. */
+    public static List<String> restoreLinks(Need need) {
+        return RESTORE_COMMAND_PATTERN
+                .matcher(need.what())
+                .results()
+                .map(found -> PageLinks.to("/restore", "piece", found.group(1)))
+                .distinct()
+                .toList();
+    }
+
+    /** Whether the user may open the page. Otherwise the problem is shown without a link. */
+    public boolean isOpenTo(Rights rights) {
+        return !page.isEmpty() && ConsoleMenu.mayOpen(rights, page);
     }
 
     private static String lastWord(String text) {
@@ -112,21 +173,10 @@ public record ActionItem(String text, String button, String page) {
     /** Rewords a status line for a page. Text from the first quotation mark on is user input, and stays unchanged. */
     public static String toPageText(String line) {
         int quote = line.contains("\"") ? line.indexOf('"') : line.length();
-        String unquoted =
-                TIMESTAMP_PATTERN
-                        .matcher(line.substring(0, quote))
-                        .replaceAll(time -> formatDate(time.group()));
+        String unquoted = line.substring(0, quote);
         for (Map.Entry<Pattern, String> word : REPLACEMENTS) {
             unquoted = word.getKey().matcher(unquoted).replaceAll(word.getValue());
         }
-        return unquoted + line.substring(quote);
-    }
-
-    private static String formatDate(String time) {
-        try {
-            return PageFormat.date(Moment.at(Instant.parse(time)));
-        } catch (DateTimeParseException e) {
-            return time;
-        }
+        return PageText.of(unquoted) + line.substring(quote);
     }
 }

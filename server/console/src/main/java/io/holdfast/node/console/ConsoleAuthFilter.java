@@ -28,7 +28,7 @@ final class ConsoleAuthFilter extends AuthFilter<ConsoleRequest> {
             SessionResolver sessions,
             ConsoleContext context,
             List<PageRedirectRule> redirectRules) {
-        super(ConsoleRequest.class);
+        super(ConsoleRequest.class, context.clock());
         this.sessions = sessions;
         this.context = context;
         this.redirectRules = redirectRules;

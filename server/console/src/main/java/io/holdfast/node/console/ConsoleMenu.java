@@ -1,5 +1,6 @@
 package io.holdfast.node.console;
 
+import io.holdfast.node.cli.forms.CommandFormSpec;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Rights;
 import java.util.List;
@@ -45,10 +46,24 @@ public final class ConsoleMenu {
 
     /** Returns the entries of the pages that these rights allow. */
     public static List<Item> itemsFor(Rights rights) {
-        return ITEMS.stream()
-                .filter(item ->
-                        rights.may(Permission.AUDIT)
-                                || !(item.matchesPath("/audit") || item.matchesPath("/access")))
-                .toList();
+        return ITEMS.stream().filter(item -> mayOpen(rights, item.path())).toList();
+    }
+
+    /** Whether a link leads these rights to a page, rather than to a refusal. */
+    public static boolean mayOpen(Rights rights, String link) {
+        String path = link.replaceFirst("[?#].*", "");
+        if (path.startsWith("/do/")) {
+            return CommandFormSpec.find(path.substring("/do/".length()).replace('/', ' '))
+                    .filter(command -> command.isAvailableTo(rights))
+                    .isPresent();
+        }
+        return switch (path) {
+            case "/audit", "/access" -> rights.may(Permission.AUDIT);
+            case "/start", "/replication", "/storage", "/catalogs", "/keys" ->
+                    rights.may(Permission.VIEW);
+            case "/restore" -> rights.maySomewhere(Permission.RESTORE);
+            case "/alerts/channel" -> rights.may(Permission.ADMINISTER);
+            default -> true;
+        };
     }
 }

@@ -54,7 +54,7 @@ class LayoutController {
     @Get("/palette")
     HttpResponse<?> searchPalette(ConsoleRequest request) {
         String typed = request.field("q").strip();
-        String word = Letters.lower(typed);
+        String word = Letters.searchable(typed);
         List<ConsoleMenu.Item> found =
                 Stream.concat(
                                 ConsoleMenu.itemsFor(request.rights()).stream(),
@@ -65,7 +65,7 @@ class LayoutController {
                                                         PageLinks.clientPage(c.name()),
                                                         "client",
                                                         c.name())))
-                        .filter(item -> Letters.lower(item.name()).contains(word))
+                        .filter(item -> Letters.searchable(item.name()).contains(word))
                         .limit(MAX_SEARCH_RESULTS)
                         .collect(Collectors.toCollection(ArrayList::new));
         if (word.matches("[0-9a-f-]{36}")) {

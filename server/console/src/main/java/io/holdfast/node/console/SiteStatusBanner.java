@@ -75,7 +75,9 @@ public record SiteStatusBanner(String tone, String badge, Optional<Bar> bar) {
                     case ONE_SITE, PASSIVE_SILENT ->
                             "Local is " + sites.statusLabel(sites.passive()) + ". " + clients;
                     case RETURNING ->
-                            "Local is back and is transferring the data that only it had.";
+                            sites.hasFailedOver()
+                                    ? "Local is back and is transferring the data that only it had."
+                                    : "Planned switchover. Local joins as the standby.";
                     case AWAITING_SIGN_OFF -> "Local is back, with changes to review.";
                     case CATCHING_UP -> "Local answers, and is catching up.";
                     case IN_SYNC ->

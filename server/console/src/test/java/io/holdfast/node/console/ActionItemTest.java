@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ActionItemTest {
     private static final UUID ID = new UUID(1, 1);
@@ -58,5 +60,45 @@ class ActionItemTest {
                                 "The one of 2026-13-45T00:00:00Z failed, \"fsck FAILED (--all)\"",
                                 "See why",
                                 "/jobs/" + ID));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            textBlock =
+                    """
+                    key-waits        | site dr               | holdfast key release                           | /do/key/release
+                    orphaned         | owner a b             | holdfast owner set 'a b' --person USER         | /do/owner/set?0=a%20b
+                    warm-stopped     | client db1            | holdfast client warm db1 --overwrite --dry-run | /do/client/warm?0=db1&overwrite=true&dry-run=true
+                    not-pushed       | method m at site dr   | holdfast method show m                         | /do/method/show?0=m
+                    group-incomplete | group north           | holdfast group restores 7                      | /do/group/restores?0=7
+                    certificate      | client db1            | holdfast client enrol db1                      | /do/client/enrol?0=db1
+                    clock            | expiry at node l1     | holdfast retention confirm-clock               | /do/retention/confirm-clock
+                    clock            | node l1               | timedatectl set-ntp true                       | /cluster
+                    alert-fails      | alert ops at node l1  | holdfast alert test ops                        | /alerts/channel?alert=ops
+                    unreachable      | catalog h:1           | holdfast catalog list                          | /catalogs
+                    plan-test        | plan shop             | holdfast plan runs 7                           | /plans/runs/7
+                    """)
+    void aProblemLeadsToWhereItIsMended(String kind, String subject, String next, String page) {
+        assertThat(ActionItem.of(new Need(kind, subject, "", next)).page()).isEqualTo(page);
+    }
+
+    @Test
+    void aRefusalForAnUnsignedReportLeadsToIt() {
+        assertThat(
+                        CommandLink.lastIn("Review and sign it: holdfast reconcile")
+                                .map(CommandLink::page))
+                .hasValue("/dr#report");
+        assertThat(CommandLink.lastIn("Run holdfast init here.")).isEmpty();
+    }
+
+    @Test
+    void oneChangeIsNotCountedAsMany() {
+        assertThat(
+                        HealthChecks.evaluate(List.of(new Fact.Returned(Site.LOCAL, 1)), 0)
+                                .getFirst()
+                                .what())
+                .contains("1 changed resource;");
     }
 }

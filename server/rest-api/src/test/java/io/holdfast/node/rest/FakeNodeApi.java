@@ -276,8 +276,14 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
         return answer("forecast " + changes.put().size() + " " + changes.delete().size(), forecast);
     }
 
+    /** When set, changes and backups end with it. */
+    public volatile ApiException refusalOfChanges;
+
     @Override
     public Saved<List<ResourceView>> change(Requests.Changes changes) {
+        if (refusalOfChanges != null) {
+            throw refusalOfChanges;
+        }
         answer("change " + changes.put().size() + " " + changes.delete().size(), changes);
         List<ResourceView> written =
                 changes.put().stream().map(r -> putResource(r).result()).toList();
@@ -416,6 +422,9 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
 
     @Override
     public JobView startBackup(Requests.Backup request) {
+        if (refusalOfChanges != null) {
+            throw refusalOfChanges;
+        }
         return answer(
                 "backup "
                         + request.client()

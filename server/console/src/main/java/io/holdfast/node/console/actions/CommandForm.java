@@ -18,7 +18,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The form of a command, filled in.
@@ -37,6 +40,10 @@ public record CommandForm(
 
     /** Prefix of the field in which a new passphrase is repeated. */
     public static final String REPEAT_PREFIX = "again.";
+
+    /** A command line, or an option with the placeholder of its value. */
+    private static final Pattern OPTION_PATTERN =
+            Pattern.compile("holdfast [^\\n;)]*|(?<![^\\s(])(--[a-z][a-z-]*)(?: [A-Z_]{2,}\\b)?");
 
     private static final int MAX_DROPDOWN_OPTIONS = 50;
     private static final int MAX_SUGGESTIONS = 500;
@@ -214,5 +221,38 @@ public record CommandForm(
     /** Whether a field takes a new passphrase, in which a typing error would lock everybody out. */
     public static boolean isTypedTwice(FormField input) {
         return input.key().equals("new-passphrase-file");
+    }
+
+    /** Rewords a command's message: an option that this form has is called by its field's label, except within a command line. */
+    public String withLabels(String message) {
+        return OPTION_PATTERN
+                .matcher(message)
+                .replaceAll(found ->
+                        Matcher.quoteReplacement(
+                                fields.stream()
+                                        .map(Field::input)
+                                        .filter(input -> input.option().equals(found.group(1)))
+                                        .findFirst()
+                                        .map(input -> "“" + input.label() + "”")
+                                        .orElse(found.group())));
+    }
+
+    public @Nullable ApiException withLabels(@Nullable ApiException error) {
+        return error == null || error.isWaiting()
+                ? error
+                : new ApiException(
+                        error.kind(),
+                        withLabels(String.valueOf(error.getMessage())),
+                        withLabels(error.next()));
+    }
+
+    /** Whether a message names the option of a collapsed field. */
+    public boolean namesCollapsedField(String message) {
+        return OPTION_PATTERN
+                .matcher(message)
+                .results()
+                .anyMatch(found ->
+                        sectionFields(true).stream()
+                                .anyMatch(field -> field.input().option().equals(found.group(1))));
     }
 }

@@ -9,6 +9,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.console.ActionItem;
 import io.holdfast.node.console.CommandRunner;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Permission;
@@ -68,6 +69,7 @@ class AdminPageController {
                 "admin/alerts",
                 AlertsPage.of(
                         request.status().needs(),
+                        ActionItem.ofNotes(request.status(), request.rights().may(Permission.VIEW)),
                         request.rights().may(Permission.VIEW)
                                 ? Optional.of(resources(request, Resource.Type.ALERT))
                                 : Optional.empty()));

@@ -4,6 +4,7 @@ import io.holdfast.node.api.AlertApi;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.console.ActionItem;
 import io.holdfast.standard.AlertResource;
 import io.holdfast.standard.AlertTimes;
 import io.holdfast.standard.Resource;
@@ -16,7 +17,8 @@ import java.util.Optional;
  *
  * @param channels empty if the user may not see them
  */
-public record AlertsPage(List<Need> problems, Optional<List<Channel>> channels) {
+public record AlertsPage(
+        List<Need> problems, List<ActionItem> notes, Optional<List<Channel>> channels) {
     /**
      * A configured alert.
      *
@@ -25,9 +27,11 @@ public record AlertsPage(List<Need> problems, Optional<List<Channel>> channels) 
      */
     public record Channel(String name, String destination, String scope, String problem) {}
 
-    static AlertsPage of(List<Need> problems, Optional<List<ResourceView>> alerts) {
+    static AlertsPage of(
+            List<Need> problems, List<ActionItem> notes, Optional<List<ResourceView>> alerts) {
         return new AlertsPage(
                 problems,
+                notes,
                 alerts.map(all ->
                         all.stream().map(a -> toChannel(a.toResource(), problems)).toList()));
     }
@@ -67,7 +71,10 @@ public record AlertsPage(List<Need> problems, Optional<List<Channel>> channels) 
     public String title() {
         boolean noChannels = channels.filter(List::isEmpty).isPresent();
         return problems.isEmpty()
-                ? "Nothing needs attention" + (noChannels ? ", but nobody would be notified" : "")
+                ? (notes.isEmpty()
+                                ? "Nothing needs attention"
+                                : Counts.of(notes.size(), "note needs", "notes need") + " a look")
+                        + (noChannels ? ", but nobody would be notified" : "")
                 : Counts.of(problems.size(), "thing needs", "things need")
                         + " attention"
                         + (noChannels ? ", and nobody is notified" : "");

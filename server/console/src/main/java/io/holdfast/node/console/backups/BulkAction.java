@@ -1,6 +1,7 @@
 package io.holdfast.node.console.backups;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ResourceView;
 import io.holdfast.standard.Permission;
 import io.holdfast.web.page.PageFormat;
 import java.util.stream.Stream;
@@ -31,6 +32,24 @@ public enum BulkAction {
 
     Permission permission() {
         return permission;
+    }
+
+    boolean appliesTo(ResourceView client, String group) {
+        boolean isRetired = "true".equals(client.info().get("retired"));
+        return switch (this) {
+            case BACK_UP, RETIRE -> !isRetired;
+            case RESUME -> isRetired;
+            case MOVE -> !group.equals(client.info().get("group"));
+        };
+    }
+
+    /** Describes the clients that the action does not apply to. */
+    public String skippedLabel() {
+        return switch (this) {
+            case BACK_UP, RETIRE -> "retired";
+            case RESUME -> "not retired";
+            case MOVE -> "in that group";
+        };
     }
 
     /** Returns a title such as {@code Move 12 clients to group sales}. */

@@ -21,12 +21,14 @@ import org.jspecify.annotations.Nullable;
  * The review of an action on the clients that were selected in the list. Changes are saved in one request: all, or none.
  *
  * @param group the target of {@link BulkAction#MOVE}
+ * @param skipped the names of the selected clients that the action does not apply to
  * @param error why the action, once confirmed, was not done
  */
 public record BulkActionPage(
         BulkAction action,
         String group,
         List<ResourceView> clients,
+        List<String> skipped,
         ChangeImpactPrinter impact,
         @Nullable ApiException error) {
     /** Backups are started one by one, while the browser waits. */
@@ -64,16 +66,25 @@ public record BulkActionPage(
     /** Shows the review, or acts if the request comes from it. */
     static HttpResponse<?> submit(ConsoleRequest request) {
         BulkActionPage page = of(request);
-        if (request.field("reviewed").isEmpty()) {
+        if (request.field("reviewed").isEmpty() || page.clients.isEmpty()) {
             return request.render("backups/bulk", page);
         }
         try {
             return page.action == BulkAction.BACK_UP ? page.backUp(request) : page.save(request);
         } catch (ApiException e) {
+            if (e.isWaiting()) {
+                return request.redirectWithToast(
+                        "/approvals", page.title() + ": it waits for a second person");
+            }
             return request.render(
                             "backups/bulk",
                             new BulkActionPage(
-                                    page.action, page.group, page.clients, page.impact, e))
+                                    page.action,
+                                    page.group,
+                                    page.clients,
+                                    page.skipped,
+                                    page.impact,
+                                    e))
                     .status(e.httpStatus());
         }
     }
@@ -84,7 +95,9 @@ public record BulkActionPage(
         if (action == BulkAction.MOVE && group.isEmpty()) {
             throw ApiException.usage("No group is chosen.", "Go back, and choose one.");
         }
-        List<ResourceView> clients = selectedClients(request);
+        List<ResourceView> selected = selectedClients(request);
+        List<ResourceView> clients =
+                selected.stream().filter(client -> action.appliesTo(client, group)).toList();
         for (ResourceView client : clients) {
             if (!request.rights().may(action.permission(), client.toResource())) {
                 throw ApiException.forbidden(
@@ -94,10 +107,16 @@ public record BulkActionPage(
             }
         }
         ForecastView forecast =
-                action == BulkAction.BACK_UP
+                action == BulkAction.BACK_UP || clients.isEmpty()
                         ? ForecastView.NOTHING
                         : request.api().forecast(changes(action, group, clients));
-        return new BulkActionPage(action, group, clients, new ChangeImpactPrinter(forecast), null);
+        List<String> skipped =
+                selected.stream()
+                        .filter(client -> !action.appliesTo(client, group))
+                        .map(ResourceView::name)
+                        .toList();
+        return new BulkActionPage(
+                action, group, clients, skipped, new ChangeImpactPrinter(forecast), null);
     }
 
     private static List<ResourceView> selectedClients(ConsoleRequest request) {

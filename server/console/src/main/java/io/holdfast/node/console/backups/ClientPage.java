@@ -178,8 +178,9 @@ public record ClientPage(
         return needs(status, "suspect-backup|bad-backup").findFirst();
     }
 
-    public List<StatusView.Need> vanishedGuests(StatusView status) {
-        return needs(status, "vanished").toList();
+    /** Returns the problems that stay until the user decides them. */
+    public List<StatusView.Need> openDecisions(StatusView status) {
+        return needs(status, "vanished|late-backup|unconfirmed").toList();
     }
 
     private Stream<StatusView.Need> needs(StatusView status, String kinds) {

@@ -90,7 +90,7 @@ public record ClientsPage(
      * or anything else for all.
      */
     public List<Client> matchingClients(String category) {
-        String text = filters.text("q").strip().transform(Letters::lower);
+        String text = filters.text("q").strip().transform(Letters::searchable);
         return existingClients()
                 .filter(c ->
                         switch (category) {
@@ -117,7 +117,7 @@ public record ClientsPage(
                         client.policy(),
                         view.address().toString(),
                         view.owner())
-                .transform(Letters::lower);
+                .transform(Letters::searchable);
     }
 
     public List<Client> rows() {
@@ -152,10 +152,15 @@ public record ClientsPage(
                         || resource(client).isAtNeitherSite())) {
             return "backups continue";
         }
-        return client.critical() && !client.retired()
-                ? "no address at DR"
-                : client.newest() != null
-                        ? client.atBoth() || client.points() > 0 ? "can be restored" : "unknown"
-                        : client.points() > 0 ? "no good backup" : "unknown";
+        if (client.critical() && !client.retired()) {
+            return "no address at DR";
+        }
+        if (client.newest() == null) {
+            return client.points() > 0 ? "no good backup" : "unknown";
+        }
+        // The older backup may be an incomplete one.
+        return client.atBoth()
+                ? "can be restored"
+                : client.points() > 0 ? "only older backups" : "unknown";
     }
 }

@@ -90,7 +90,7 @@ public record DrPage(
                                     + (sites.view().change() == null || sites.hasFailedOver()
                                             ? " is back, and is being merged"
                                             : " joins as the standby"),
-                            "It runs no jobs. Backups that only it had are replicated automatically.");
+                            "It runs no jobs. Missing backups are replicated automatically.");
             case AWAITING_SIGN_OFF ->
                     new PageHeadline(
                             other + " is back, with changes to review",

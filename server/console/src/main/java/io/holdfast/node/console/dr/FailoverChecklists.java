@@ -91,7 +91,7 @@ public final class FailoverChecklists {
                             "",
                             "/clients"));
         }
-        checks.add(dataLossCheck(sites, outlook.atRisk()));
+        checks.add(dataLossCheck(sites, outlook));
         return checks;
     }
 
@@ -134,17 +134,22 @@ public final class FailoverChecklists {
     }
 
     /** Describes the possible data loss. Never promises that there is none while the active site is unreachable. */
-    private static ChecklistItem dataLossCheck(
-            SiteStatusSummary sites, List<LossLedgerView.Entry> atRisk) {
+    private static ChecklistItem dataLossCheck(SiteStatusSummary sites, OutlookView outlook) {
+        List<LossLedgerView.Entry> atRisk = outlook.atRisk();
         String count = atRisk.isEmpty() ? "" : PageFormat.count(atRisk.size(), "job");
         String clientNames =
                 summarizeNames(atRisk.stream().map(LossLedgerView.Entry::clientName).toList());
         Moment since = sites.active().silentSince();
         if (since != null) {
+            Moment lastJob = outlook.lastJobEvent();
             String after =
                     sites.active().heard() && sites.inSync()
                             ? "after " + PageFormat.timestamp(since)
-                            : "since both sites were last in sync";
+                            : lastJob == null
+                                    ? "since both sites were last in sync"
+                                    : "after "
+                                            + PageFormat.timestamp(lastJob)
+                                            + ", the last job known here";
             return new ChecklistItem(
                     "warn",
                     "May be lost: what " + SiteStatusSummary.name(sites.active()) + " did " + after,

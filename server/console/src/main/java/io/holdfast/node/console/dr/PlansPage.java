@@ -4,7 +4,9 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
+import io.holdfast.standard.Site;
 import io.holdfast.web.page.PageFormat;
+import io.holdfast.web.page.PageLinks;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,8 +17,22 @@ public record PlansPage(
     private static final int MAX_PROBLEMS = 10;
 
     /** What a plan lacks, or else that it is ready; then its last test. */
-    public static List<ChecklistItem> checks(PlanApi.PlanReadiness plan) {
+    public List<ChecklistItem> checks(PlanApi.PlanReadiness plan, boolean isDrActive) {
         List<ChecklistItem> items = new ArrayList<>();
+        if (!isDrActive && wasLeftAtDr(plan)) {
+            items.add(
+                    new ChecklistItem(
+                            "warn",
+                            "Its last run left it at DR: move it home",
+                            "",
+                            "",
+                            PageLinks.to(
+                                    "/plans",
+                                    "plan",
+                                    plan.name(),
+                                    "kind",
+                                    PlanRunKind.HOME.word())));
+        }
         plan.problems().stream()
                 .limit(MAX_PROBLEMS)
                 .forEach(problem -> items.add(new ChecklistItem("warn", problem, "", "")));
@@ -27,7 +43,7 @@ public record PlansPage(
                             "And " + (plan.problems().size() - MAX_PROBLEMS) + " more",
                             "",
                             ""));
-        } else if (plan.problems().isEmpty()) {
+        } else if (items.isEmpty()) {
             items.add(
                     new ChecklistItem(
                             "good", "Nothing is known that would stop or slow a run", "", ""));
@@ -44,5 +60,15 @@ public record PlansPage(
                                 "",
                                 "/plans/runs/" + plan.lastTest()));
         return items;
+    }
+
+    private boolean wasLeftAtDr(PlanApi.PlanReadiness plan) {
+        return runs.stream()
+                .filter(run -> run.changesClients() && run.request().plan().equals(plan.name()))
+                .filter(run ->
+                        run.state() == PlanRun.State.COMPLETE
+                                || run.state() == PlanRun.State.COMPLETE_WITH_WARNINGS)
+                .limit(1)
+                .anyMatch(run -> run.site().equals(Site.DR.word()));
     }
 }

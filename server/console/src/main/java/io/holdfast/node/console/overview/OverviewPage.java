@@ -60,7 +60,8 @@ public record OverviewPage(
             return "The active site, " + status.activeSite() + ", does not answer";
         }
         if (status.mode().equals("DR")) {
-            return "The cluster runs from the DR site";
+            return "The cluster runs from the DR site"
+                    + (status.needs().isEmpty() ? "" : ", and " + attentionSummary());
         }
         if (!isSingleSite() && !isReachable("dr")) {
             return "The DR site does not answer: new backups are at one site only";
@@ -135,14 +136,11 @@ public record OverviewPage(
         if (!isReachable(status.activeSite())) {
             return "This node cannot know what needs attention.";
         }
-        return notes().isEmpty() ? "Nothing needs attention." : notes().getFirst() + ".";
+        return notes().isEmpty() ? "Nothing needs attention." : notes().getFirst().text() + ".";
     }
 
-    /** Returns the notes of the status. A user with a scope gets only one, about that scope. */
-    public List<String> notes() {
-        return canViewAll
-                ? status.notes().stream().map(ActionItem::toPageText).toList()
-                : List.of();
+    public List<ActionItem> notes() {
+        return ActionItem.ofNotes(status, canViewAll);
     }
 
     /** Returns the key figures below the title, at most four. */
@@ -253,7 +251,7 @@ public record OverviewPage(
                 covered ? "soft" : "warn",
                 "rehearsed on "
                         + PageFormat.date(at)
-                        + (coverage == null ? "" : ": " + coverage.text()));
+                        + (coverage == null ? "" : "; " + coverage.text()));
     }
 
     /** Returns the backup outcomes of the last day, week and month; empty if unknown. */

@@ -106,8 +106,19 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
                                     Unclean.REFUSE)
                             .offered();
         }
+        // Back leads to the page that has the ticked names.
+        int ticked =
+                entries.stream()
+                        .map(entry -> RestoreSelection.baseName(entry.path()))
+                        .toList()
+                        .indexOf(request.field("name"));
         int skip =
-                Math.clamp(RestorePageController.numberField(request, "skip"), 0, entries.size());
+                ticked >= 0
+                        ? ticked - ticked % RestoreJobPageModel.ROWS_PER_PAGE
+                        : Math.clamp(
+                                RestorePageController.numberField(request, "skip"),
+                                0,
+                                entries.size());
         return new RestoreBrowsePage(
                 clients,
                 piece,

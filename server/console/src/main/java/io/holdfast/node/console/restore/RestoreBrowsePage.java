@@ -122,6 +122,13 @@ public record RestoreBrowsePage(
                 + PageFormat.count(entries.size() - (cut ? 1 : 0), "item");
     }
 
+    /** The page with the previous entries; empty on the first. */
+    public String previousLink() {
+        return offset == 0
+                ? ""
+                : link(path) + "&skip=" + Math.max(0, offset - RestoreJobPageModel.ROWS_PER_PAGE);
+    }
+
     /** The page with the next entries; empty on the last. */
     public String nextLink() {
         long next = (long) offset + RestoreJobPageModel.ROWS_PER_PAGE;

@@ -116,7 +116,7 @@ class RestorePageController {
                 RestoreDestinationPage.initial(
                         RestorableClients.of(request),
                         selection(request),
-                        request.field("via"),
+                        request::field,
                         request.now()));
     }
 
@@ -129,6 +129,7 @@ class RestorePageController {
                         request.field("place"),
                         request.field("target"),
                         request.field("client").strip(),
+                        !request.field("share").isEmpty(),
                         null);
         try {
             return request.redirect(startJob(request, form.toPlan(), true, null));

@@ -12,6 +12,7 @@ import io.holdfast.node.console.CommandRunner;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.node.console.actions.CommandForm;
 import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.init.Invitation;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
@@ -66,17 +67,25 @@ public record ClientOnboardingProgress(
 
     /**
      * Returns the client's agents. One has joined, and is listening, once the cluster state has its key and no longer its
-     * invitation. Pure.
+     * invitation. A later enrolment by folder leaves the invitation, but voids it. Pure.
      */
     static List<Agent> agents(
-            Resource resource, List<String> invitations, List<Line> joinCommands) {
+            Resource resource, List<ResourceView> invitations, List<Line> joinCommands) {
         ClientResource client = ClientResource.of(resource);
         List<Agent> agents = new ArrayList<>();
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
             String invitation = "client/" + client.name() + "/" + site.word();
             boolean joined =
-                    AgentPublicKey.of(resource, site).isPresent()
-                            && !invitations.contains(invitation);
+                    AgentPublicKey.of(resource, site)
+                            .filter(key ->
+                                    invitations.stream()
+                                            .filter(open -> open.name().equals(invitation))
+                                            .allMatch(open ->
+                                                    key.since()
+                                                            .isAfter(
+                                                                    Invitation.of(open.toResource())
+                                                                            .since())))
+                            .isPresent();
             Line line =
                     joinCommands.stream()
                             .filter(l -> !joined && l.invitation().equals(invitation))
@@ -127,9 +136,7 @@ public record ClientOnboardingProgress(
         List<Agent> agents =
                 agents(
                         client,
-                        CommandForm.resources(request, "invitation").stream()
-                                .map(ResourceView::name)
-                                .toList(),
+                        CommandForm.resources(request, "invitation"),
                         joinCommands(commandRunner.runsOf(request.user().caller()), name));
         JobView backup = null;
         String jobsError = "";

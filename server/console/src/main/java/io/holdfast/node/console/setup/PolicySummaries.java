@@ -116,11 +116,21 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
         }
         return policy.rpo()
                 .map(rpo -> "at least every " + formatDuration(rpo))
-                .orElse(times.size() == 1 ? times.getFirst() : "by " + times.size() + " schedules");
+                .orElse(
+                        (times.size() == 1 ? times.getFirst() : "by " + times.size() + " schedules")
+                                + policy.rpoOf(true)
+                                        .map(rpo ->
+                                                "; critical clients at least every "
+                                                        + formatDuration(rpo))
+                                        .orElse(""));
     }
 
     static Verdict checkCompliance(PolicyResource policy, int clients, List<ClientView> known) {
-        if (clients == 0 || (policy.rpo().isEmpty() && policy.rto().isEmpty())) {
+        boolean hasTarget =
+                policy.rpo().isPresent()
+                        || policy.rto().isPresent()
+                        || known.stream().anyMatch(client -> client.rpo() != null);
+        if (clients == 0 || !hasTarget) {
             return new Verdict("soft", clients == 0 ? "no clients" : "no target", "");
         }
         double slowest = 0;

@@ -1,7 +1,6 @@
 package io.holdfast.node.console.setup;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.cli.forms.CommandFormSpec;
 import io.holdfast.node.cli.forms.FilledCommandForm;
 import io.holdfast.node.console.CommandRun;
@@ -59,9 +58,7 @@ public record StandInPage(
         Agent agent =
                 ClientOnboardingProgress.agents(
                                 client,
-                                request.api().resources("invitation").stream()
-                                        .map(ResourceView::name)
-                                        .toList(),
+                                request.api().resources("invitation"),
                                 ClientOnboardingProgress.joinCommands(
                                         commandRunner.runsOf(request.user().caller()), name))
                         .stream()

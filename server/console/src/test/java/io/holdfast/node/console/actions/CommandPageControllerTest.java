@@ -2,165 +2,20 @@ package io.holdfast.node.console.actions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.common.Waits;
-import io.holdfast.node.api.Apis;
-import io.holdfast.node.api.Caller;
-import io.holdfast.node.api.Moment;
-import io.holdfast.node.api.StandingView;
-import io.holdfast.node.cli.HostedNode;
 import io.holdfast.node.cli.forms.CommandFormSpec;
-import io.holdfast.node.client.RestClient;
 import io.holdfast.node.console.CommandRunner;
-import io.holdfast.node.console.ConsoleApp;
-import io.holdfast.node.console.ConsoleNodeInfo;
-import io.holdfast.node.console.ConsoleUser;
-import io.holdfast.node.console.PageReloadNotifier;
-import io.holdfast.node.console.SessionResolver;
-import io.holdfast.node.init.OperatorContext;
-import io.holdfast.standard.Endpoint;
+import io.holdfast.node.console.HostedConsole;
 import io.holdfast.standard.Permission;
-import io.holdfast.standard.Rights;
-import io.holdfast.transport.auth.TlsIdentity;
-import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.web.page.HttpsCertificate;
-import io.holdfast.web.page.PageServer;
-import java.io.IOException;
-import java.net.URI;
-import java.net.URLEncoder;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-/** The forms as a browser without script uses them. Who asks stands in a header, by the name of a role. */
+/** The forms of commands. */
 @Tag("slow")
-class CommandPageControllerTest {
-    private static final Endpoint AT = Endpoint.of("127.77.14.8", 8444);
-    private static final String ADMIN = "administrator";
-    @TempDir static Path temp;
-    private static HostedNode node;
-    private static PageServer console;
-    private static HttpClient http;
-
-    private record Somebody(Caller caller, Path contextFile, String csrfToken)
-            implements ConsoleUser {
-        @Override
-        public RestClient restClient(Endpoint rest) {
-            throw new AssertionError("A command makes its own");
-        }
-    }
-
-    private record ByHeader() implements SessionResolver {
-        @Override
-        public Optional<ConsoleUser> find(io.micronaut.http.HttpRequest<?> request) {
-            return request.getHeaders()
-                    .findFirst("Role")
-                    .map(role ->
-                            new Somebody(
-                                    Caller.operator(role, Rights.parse(role), null),
-                                    node.context,
-                                    "token-" + role));
-        }
-    }
-
-    @BeforeAll
-    static void start() throws IOException {
-        node = new HostedNode(temp);
-        OperatorContext context = OperatorContext.read(node.context);
-        http = TlsIdentity.newHttpClient(TlsMaterial.load(context.identity()));
-        console =
-                ConsoleApp.start(
-                        AT,
-                        new ConsoleNodeInfo(
-                                "acme", "l1", "local", context.nodes().getFirst().rest()),
-                        HttpsCertificate.of(
-                                temp.resolve("none"),
-                                TlsMaterial.load(temp.resolve("cluster/nodes/l1/identity")),
-                                _ -> {}),
-                        new PageReloadNotifier(),
-                        new ByHeader(),
-                        InstantSource.system(),
-                        Apis.answering(call ->
-                                call.name().equals("standing") ? standing() : call.on(node.api)));
-    }
-
-    private static StandingView standing() {
-        List<StandingView.Node> one =
-                List.of(new StandingView.Node("l1", "l1:8443", "ACTIVE", true));
-        return new StandingView(
-                "acme",
-                "l1",
-                "local",
-                Moment.of(1),
-                "1.local",
-                true,
-                new StandingView.Side("local", one, null, true, List.of()),
-                new StandingView.Side("dr", List.of(), null, true, List.of()),
-                null,
-                false,
-                0,
-                false,
-                false,
-                false,
-                0,
-                0,
-                null);
-    }
-
-    @AfterAll
-    static void stop() throws IOException {
-        http.close();
-        console.close();
-        node.close();
-    }
-
-    private static HttpRequest.Builder request(String role, String path) {
-        return HttpRequest.newBuilder(URI.create("https://" + AT + path)).header("Role", role);
-    }
-
-    private static HttpResponse<String> get(String role, String path) throws Exception {
-        return http.send(request(role, path).build(), HttpResponse.BodyHandlers.ofString());
-    }
-
-    /** Sends a form, and follows it until its command has ended. */
-    private static HttpResponse<String> post(String role, String path, String form)
-            throws Exception {
-        HttpResponse<String> answer =
-                http.send(
-                        request(role, path)
-                                .header("Content-Type", "application/x-www-form-urlencoded")
-                                .POST(
-                                        HttpRequest.BodyPublishers.ofString(
-                                                "csrf="
-                                                        + URLEncoder.encode(
-                                                                "token-" + role,
-                                                                StandardCharsets.UTF_8)
-                                                        + "&"
-                                                        + form))
-                                .build(),
-                        HttpResponse.BodyHandlers.ofString());
-        Optional<String> next = answer.headers().firstValue("Location");
-        if (next.isEmpty()) {
-            return answer;
-        }
-        return Waits.await()
-                .pollInterval(Duration.ofMillis(50))
-                .until(
-                        () -> get(role, next.get()),
-                        page -> !page.body().isEmpty() && !page.body().contains("id=\"running\""));
-    }
-
+class CommandPageControllerTest extends HostedConsole {
     @Test
     void everyFormOpensAndAViewerGetsThoseAloneThatRead() throws Exception {
         String listed = get("viewer", "/do").body();
@@ -284,5 +139,18 @@ class CommandPageControllerTest {
         assertThat(get("viewer", "/start/client?client=db1").body())
                 .contains("Start the agent on db1")
                 .doesNotContain("holdfast-agent join");
+    }
+
+    @Test
+    void aRefusalNamesTheFieldAndNotItsOption() throws Exception {
+        for (String path : List.of("/start/client", "/do/client/add")) {
+            assertThat(post(ADMIN, path, "0=db9").body())
+                    .as(path)
+                    .contains(
+                            "Missing “Folders”",
+                            "Add “Folders”, or “System”",
+                            "<details class=\"fold\" open>")
+                    .doesNotContain("Missing --source");
+        }
     }
 }

@@ -58,13 +58,14 @@ class AdminPageModelsTest {
 
     @Test
     void alertsSayWhenNobodyIsToldAndWhichOneFails() {
-        assertThat(AlertsPage.of(List.of(), Optional.of(List.of())).title())
+        assertThat(AlertsPage.of(List.of(), List.of(), Optional.of(List.of())).title())
                 .endsWith("nobody would be notified");
-        assertThat(AlertsPage.of(List.of(), Optional.empty()).title())
+        assertThat(AlertsPage.of(List.of(), List.of(), Optional.empty()).title())
                 .isEqualTo("Nothing needs attention");
         AlertsPage page =
                 AlertsPage.of(
                         List.of(new Need("alert-fails", "alert ops2 at node l1", "no secret", "")),
+                        List.of(),
                         Optional.of(
                                 Stream.of("ops", "ops2")
                                         .map(n ->

@@ -11,14 +11,18 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.node.console.ParsedClientCache;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.Permission;
 import io.holdfast.web.model.DailyStatusChart;
 import io.holdfast.web.model.JobLabels;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BackupPageControllerTest {
     private static Row job(String outcome, String message) {
@@ -158,5 +162,63 @@ class BackupPageControllerTest {
                 .isEqualTo("Last 3 days: 2 copied to both sites, 1 missed");
         assertThat(DailyStatusChart.Day.BOTH.svgPath("bmb"))
                 .isEqualTo("M0 0h4v18h-4zM12 0h4v18h-4z");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "true, true, 2, 0, can be restored",
+        "true, false, 2, 1, only older backups",
+        "false, false, 2, 0, no good backup",
+        "true, false, 2, 2, no backup at both sites",
+        "false, false, -1, -1, unknown"
+    })
+    void onlyAGoodBackupAtBothSitesIsCalledRestorable(
+            boolean hasGood, boolean atBoth, long points, long atOneSite, String impact) {
+        UUID id = new UUID(1, 1);
+        var client =
+                new HistoryView.Client(
+                        id,
+                        "db1",
+                        "g",
+                        "p",
+                        false,
+                        false,
+                        hasGood ? Moment.of(1) : null,
+                        atBoth,
+                        null,
+                        points,
+                        atOneSite,
+                        0,
+                        null,
+                        null,
+                        null,
+                        null,
+                        "",
+                        null,
+                        null);
+        var resource =
+                EditableResourceType.CLIENT.toResource(
+                        id,
+                        "db1",
+                        Map.of(
+                                "address",
+                                "db1:3456",
+                                "source",
+                                "/etc",
+                                "owner",
+                                "ada",
+                                "group",
+                                "g"),
+                        "",
+                        Optional.empty());
+        var page =
+                new ClientsPage(
+                        new ListFilters("/clients", Map.of()),
+                        new HistoryView(null, List.of(client), List.of()),
+                        Map.of("db1", ResourceView.of(resource, 1)),
+                        new ParsedClientCache(),
+                        true,
+                        Map.of());
+        assertThat(page.siteLossImpact(client)).isEqualTo(impact);
     }
 }

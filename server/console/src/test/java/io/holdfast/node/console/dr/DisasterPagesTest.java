@@ -13,6 +13,7 @@ import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.node.console.SiteStatusBanner;
 import io.holdfast.web.model.SiteStatusSummary;
+import io.holdfast.web.page.PageFormat;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +28,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What the pages say in each role. A site is written as the roles of its nodes: a star leads, a dash is silent. */
 class DisasterPagesTest {
     private static final OutlookView WELL =
-            new OutlookView(List.of(), 2, List.of(), 0, List.of(), List.of(), List.of());
+            new OutlookView(
+                    List.of(),
+                    2,
+                    List.of(),
+                    0,
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    Moment.of(7_000_000));
 
     @ParameterizedTest
     @CsvSource(
@@ -300,5 +309,41 @@ class DisasterPagesTest {
                         0,
                         null);
         assertThat(new SiteStatusSummary(view).phase()).isEqualTo(phase);
+    }
+
+    @Test
+    void aNodeThatHasRestartedStillGivesATimeForTheLoss() {
+        var unheard =
+                new StandingView.Side(
+                        "local",
+                        side("local", "-").nodes(),
+                        Moment.of(90_000_000),
+                        false,
+                        List.of());
+        var view =
+                new StandingView(
+                        "acme",
+                        "n",
+                        "dr",
+                        Moment.of(99_000_000),
+                        "1.local",
+                        true,
+                        unheard,
+                        side("dr", "STANDBY"),
+                        null,
+                        true,
+                        0,
+                        false,
+                        false,
+                        false,
+                        0,
+                        0,
+                        null);
+        assertThat(
+                        page(new SiteStatusSummary(view), List.of(), List.of())
+                                .readinessChecks()
+                                .getLast()
+                                .text())
+                .contains("after " + PageFormat.timestamp(WELL.lastJobEvent()));
     }
 }

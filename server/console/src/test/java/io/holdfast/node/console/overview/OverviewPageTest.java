@@ -8,6 +8,7 @@ import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.client.RehearsalReports;
+import io.holdfast.node.console.ActionItem;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.standard.RehearsalResource;
 import io.holdfast.standard.Resource;
@@ -34,6 +35,7 @@ class OverviewPageTest {
                     local | SYNC  | local          | bb  | 0 | The DR site does not answer: new backups are at one site only
                     local | SYNC  | dr store       | bb  | 0 | The active site, local, does not answer
                     dr    | ASYNC | dr store       | bb  | 0 | The cluster runs from the DR site
+                    dr    | ASYNC | dr store       | bb  | 2 | The cluster runs from the DR site, and 2 things need attention
                     local | NONE  | local store    | l   | 0 | Your client can be restored, from this one site only
                     local | NONE  | local store    | n   | 0 | No client has a backup yet
                     local | SYNC  | local dr store |     | 0 | Node l1 cannot report the clients' status
@@ -74,6 +76,18 @@ class OverviewPageTest {
                 .isEqualTo("db1 may be outdated.");
         assertThat(page("local", "SYNC", "dr store", "b", List.of(), List.of()).subtitle())
                 .contains("cannot know");
+        assertThat(
+                        page(
+                                        "local",
+                                        "SYNC",
+                                        all,
+                                        "b",
+                                        List.of(),
+                                        List.of(
+                                                "It is not locked. Next: holdfast policy set NAME --lock P7D"))
+                                .notes())
+                .containsExactly(
+                        new ActionItem("It is not locked", "Change a policy …", "/do/policy/set"));
         var stopped = new StatusView.Need("plan-stopped", "plan shop", "", "");
         assertThat(page("dr", "ASYNC", "dr store", "b", List.of(stopped), List.of()).subtitle())
                 .startsWith("The run of plan shop has stopped.");

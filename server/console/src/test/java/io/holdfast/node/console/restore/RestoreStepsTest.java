@@ -38,6 +38,7 @@ class RestoreStepsTest {
                         place,
                         "/new",
                         "",
+                        false,
                         null)
                 .toPlan();
     }
@@ -174,5 +175,24 @@ class RestoreStepsTest {
                 null,
                 null,
                 false);
+    }
+
+    @Test
+    void onlyAPartForAnotherClientSharesMore() {
+        assertThat(plan("beside", "/home/ada").sharesMore()).isFalse();
+        for (RestoreSelection part :
+                List.of(
+                        new RestoreSelection(HOME, "/home/ada", List.of()),
+                        new RestoreSelection(HOME, "/home", List.of("ada")))) {
+            assertThat(new RestorePlan(part, "web", "/new", Overwrite.REFUSE).command())
+                    .endsWith("--share-backup");
+        }
+        for (RestoreSelection whole :
+                List.of(
+                        new RestoreSelection(HOME, "/home", List.of()),
+                        new RestoreSelection(HOME, "/", List.of("home")))) {
+            assertThat(new RestorePlan(whole, "web", "/new", Overwrite.REFUSE).sharesMore())
+                    .isFalse();
+        }
     }
 }

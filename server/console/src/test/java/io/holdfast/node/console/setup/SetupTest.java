@@ -11,6 +11,7 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.ParsedClientCache;
 import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.init.Invitation;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Retention;
@@ -261,12 +262,42 @@ class SetupTest {
                 new ClientOnboardingProgress.Line("client/db1/local", "echo", "");
         assertThat(
                         ClientOnboardingProgress.agents(
-                                        keyed, List.of(line.invitation()), List.of(line))
+                                        keyed, invitedAt(Instant.EPOCH), List.of(line))
                                 .getFirst())
                 .isEqualTo(new ClientOnboardingProgress.Agent("local", "10.0.0.9", false, line));
+        assertThat(
+                        ClientOnboardingProgress.agents(
+                                        keyed,
+                                        invitedAt(Instant.EPOCH.minusSeconds(1)),
+                                        List.of(line))
+                                .getFirst()
+                                .joined())
+                .as("enrolled by folder since")
+                .isTrue();
         assertThat(ClientOnboardingProgress.agents(keyed, List.of(), List.of(line)))
                 .containsExactly(
                         new ClientOnboardingProgress.Agent("local", "10.0.0.9", true, null),
                         new ClientOnboardingProgress.Agent("dr", "10.5.0.9", false, null));
+    }
+
+    private static List<ResourceView> invitedAt(Instant since) {
+        var invitation =
+                new Invitation(
+                        "client/db1/local",
+                        "agent/db1",
+                        "digest",
+                        since,
+                        since.plusSeconds(60),
+                        "ada",
+                        Map.of());
+        return List.of(ResourceView.of(invitation.toResource(new UUID(2, 1)), 1));
+    }
+
+    @Test
+    void theTargetOfCriticalClientsCounts() {
+        record.set(0, gold.without("rpo").with("criticalRpo", "3h"));
+        assertThat(policies(false).title()).isEqualTo("Policy gold is not met");
+        assertThat(policies(true).policies().getFirst().frequency())
+                .endsWith("; critical clients at least every 3 h");
     }
 }
