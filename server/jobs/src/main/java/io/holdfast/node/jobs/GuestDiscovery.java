@@ -152,7 +152,7 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
                             last,
                             Optional.empty(),
                             "system",
-                            "has the vanished guest %s, whose name another guest has taken"
+                            "has the vanished guest %s, whose name another guest may have taken"
                                     .formatted(name)),
                     UUID.randomUUID());
         }

@@ -1,5 +1,6 @@
 package io.holdfast.node.state;
 
+import com.google.common.collect.Maps;
 import io.holdfast.common.TerminalEscaper;
 import io.holdfast.common.Uuids;
 import io.holdfast.node.api.BackupFacts;
@@ -58,12 +59,13 @@ public record FoundGuests(
         Optional<VersionedResource> stored =
                 state.resource(Resource.Type.FOUND_GUESTS, client.id().toString());
         Map<String, UUID> ids = new TreeMap<>();
-        stored.map(found -> found.resource().info())
-                .orElse(Map.of())
-                .forEach((name, value) -> {
-                    List<String> words = List.of(value.split(" ", 2));
-                    states.put(name, GuestState.valueOf(words.getFirst()));
-                    Uuids.parse(words.getLast()).ifPresent(id -> ids.put(name, id));
+        stored.map(VersionedResource::resource)
+                .ifPresent(found -> {
+                    found.info()
+                            .forEach((name, word) -> states.put(name, GuestState.valueOf(word)));
+                    found.optional()
+                            .forEach((name, id) ->
+                                    Uuids.parse(id).ifPresent(known -> ids.put(name, known)));
                 });
         return new FoundGuests(
                 client,
@@ -146,12 +148,13 @@ public record FoundGuests(
         return new FoundGuests(client, pattern, statesByName, next, version);
     }
 
-    /** Returns the vanished guests whose backups are kept, and whose names other guests have in {@code next}. */
+    /** Returns the vanished guests whose backups are kept, and whose names other guests may have in {@code next}. */
     public List<String> displacedIn(FoundGuests next) {
         return names(GuestState.VANISHED, GuestState.ACKNOWLEDGED).stream()
+                .filter(name -> next.statesByName.get(name) == GuestState.PRESENT)
                 .filter(name ->
-                        idsByName.containsKey(name)
-                                && !idsByName.get(name).equals(next.idsByName.get(name)))
+                        !idsByName.containsKey(name)
+                                || !idsByName.get(name).equals(next.idsByName.get(name)))
                 .toList();
     }
 
@@ -164,30 +167,26 @@ public record FoundGuests(
     /** Whether the cluster state has exactly this value. */
     public boolean isStoredIn(ClusterState state) {
         return state.resource(Resource.Type.FOUND_GUESTS, client.id().toString())
-                .map(stored -> stored.resource().info())
-                .orElse(Map.of())
-                .equals(fields());
+                .map(stored -> stored.resource().equals(toResource()))
+                .orElse(statesByName.isEmpty());
     }
 
     /** Returns the command that stores this value. It is refused if the stored one has changed since it was read. */
     public StateCommand toCommand() {
-        return new StateCommand.PutResource(
-                StateResources.plain(
+        return new StateCommand.PutResource(toResource(), version);
+    }
+
+    /** A node of 0.4 reads each info field as a state. It ignores the free fields, and drops them when it writes. */
+    private Resource toResource() {
+        return StateResources.plain(
                         StateQueries.idOf("guests " + client.id()),
                         client.id().toString(),
                         Resource.Type.FOUND_GUESTS,
-                        fields()),
-                version);
-    }
-
-    private Map<String, String> fields() {
-        Map<String, String> fields = new TreeMap<>();
-        statesByName.forEach((name, state) ->
-                fields.put(
-                        name,
-                        state.name()
-                                + (idsByName.containsKey(name) ? " " + idsByName.get(name) : "")));
-        return fields;
+                        Maps.transformValues(statesByName, GuestState::name))
+                .withOptional(
+                        Maps.transformValues(
+                                Maps.filterKeys(idsByName, statesByName::containsKey),
+                                UUID::toString));
     }
 
     /** Names the guests that have vanished, for jobs and the status. */

@@ -9,8 +9,10 @@ import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import java.util.List;
@@ -138,21 +140,50 @@ class GuestDiscoveryTest {
         assertThat(guests().statesByName()).hasSize(1_000);
     }
 
+    private static Map<String, String> idOfA(int number) {
+        return Map.of("a", TestCluster.pieceId(number).toString());
+    }
+
+    private List<String> displacedBy(Map<String, String> ids) {
+        return guests().displacedIn(guests().with(ids.keySet(), GuestState.PRESENT).withIds(ids));
+    }
+
+    private Resource stored() {
+        return cluster.state()
+                .resource(Resource.Type.FOUND_GUESTS, CRIT.toString())
+                .orElseThrow()
+                .resource();
+    }
+
     @Test
     void aVanishedGuestIsDisplacedByANamesakeButNotByItself() {
-        Map<String, String> own = Map.of("a", TestCluster.pieceId(7).toString());
         find(Site.LOCAL, List.of("a", "b"));
-        cluster.apply(guests().withIds(own).toCommand());
+        cluster.apply(guests().withIds(idOfA(7)).toCommand());
         find(Site.LOCAL, List.of("b"));
 
-        assertThat(guests().displacedIn(guests().withIds(own))).isEmpty();
-        assertThat(
-                        guests().displacedIn(
-                                        guests().withIds(
-                                                        Map.of(
-                                                                "a",
-                                                                TestCluster.pieceId(8)
-                                                                        .toString()))))
-                .containsExactly("a");
+        assertThat(displacedBy(Map.of())).isEmpty();
+        assertThat(displacedBy(idOfA(7))).isEmpty();
+        assertThat(displacedBy(idOfA(8))).containsExactly("a");
+    }
+
+    /** Such a leader parses each info field as a state, and writes no free field. */
+    @Test
+    void aLeaderOfTheLastReleaseCanReadAndWriteTheGuests() {
+        find(Site.LOCAL, List.of("a", "b"));
+        assertThat(guests().withIds(idOfA(7)).isStoredIn(cluster.state())).isFalse();
+        cluster.apply(guests().withIds(idOfA(7)).toCommand());
+
+        assertThat(guests().isStoredIn(cluster.state())).isTrue();
+        assertThat(stored().info()).isEqualTo(Map.of("a", "PRESENT", "b", "PRESENT"));
+
+        cluster.apply(
+                new StateCommand.PutResource(
+                        stored().withInfo(Map.of("a", "VANISHED", "b", "PRESENT"))
+                                .withOptional(Map.of()),
+                        guests().version()));
+
+        assertThat(guests().names(GuestState.VANISHED)).containsExactly("a");
+        assertThat(displacedBy(Map.of())).isEmpty();
+        assertThat(displacedBy(idOfA(8))).as("its UUID is unknown").containsExactly("a");
     }
 }
