@@ -490,7 +490,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                 }
                 return;
             }
-            if (scanner.hasExcludePatterns()
+            if ((scanner.hasExcludePatterns() || KeptAside.matches(relative))
                     && !sources.leadsToInclude(relative)
                     && scanner.isExcluded(relative, () -> isFolder(path, name))) {
                 excludedCount.increment();

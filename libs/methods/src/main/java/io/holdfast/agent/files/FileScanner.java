@@ -329,7 +329,7 @@ public class FileScanner {
                 unmatchedPatterns.remove(pattern.text());
             }
         }
-        return excludes;
+        return excludes || KeptAside.matches(relative);
     }
 
     /** At the end of a walk, logs the patterns that matched nothing and the attributes that were not kept. */

@@ -20,16 +20,17 @@ final class PartialFileCleanup {
             Pattern.compile(
                     Pattern.quote(NAME_PREFIX) + "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-\\d+");
 
+    private PartialFileCleanup() {}
+
     /**
      * A time before any restore by this agent or its child processes. The margin is needed because Linux reports the start only
      * to a second, and a supervisor restarts an agent immediately.
      */
-    private static final Optional<Instant> AGENT_START =
-            ProcessHandle.of(Long.getLong(MethodHost.AGENT_PID, ProcessHandle.current().pid()))
-                    .flatMap(agent -> agent.info().startInstant())
-                    .map(began -> began.plusSeconds(2));
-
-    private PartialFileCleanup() {}
+    private static Optional<Instant> agentStart() {
+        return ProcessHandle.of(Long.getLong(MethodHost.AGENT_PID, ProcessHandle.current().pid()))
+                .flatMap(agent -> agent.info().startInstant())
+                .map(began -> began.plusSeconds(2));
+    }
 
     static boolean isTemporaryName(byte[] name) {
         return name.length > NAME_PREFIX.length()
@@ -43,23 +44,19 @@ final class PartialFileCleanup {
 
     /** Whether something with a temporary name is a killed restore's. */
     static boolean isStale(FileScanner.Stat found) {
-        return AGENT_START.filter(start -> isStale(found, start)).isPresent();
-    }
-
-    private static boolean isStale(FileScanner.Stat found, Instant before) {
         return found.uid() == Posix.effectiveUid()
-                && found.changed().seconds() < before.getEpochSecond();
+                && agentStart()
+                        .filter(start -> found.changed().seconds() < start.getEpochSecond())
+                        .isPresent();
     }
 
     /** Removes stale partial files from a folder, on a best-effort basis. */
     static void removeStale(int folderFd, byte[] path) throws Posix.Failure {
-        if (AGENT_START.isPresent()) {
-            removeStale(folderFd, path, AGENT_START.get(), true);
-        }
+        removeStale(folderFd, path, true);
     }
 
     /** @param recursive whether to empty temporary folders first; they nest at most one level */
-    static void removeStale(int folderFd, byte[] path, Instant before, boolean recursive)
+    private static void removeStale(int folderFd, byte[] path, boolean recursive)
             throws Posix.Failure {
         for (byte[] name :
                 Posix.listMatching(
@@ -69,7 +66,7 @@ final class PartialFileCleanup {
                         PartialFileCleanup::isTemporaryName)) {
             try {
                 FileScanner.Stat found = Posix.stat(folderFd, name);
-                if (!isStale(found, before)) {
+                if (!isStale(found)) {
                     continue;
                 }
                 boolean isFolder = (found.mode() & Posix.S_IFMT) == Posix.S_IFDIR;
@@ -77,7 +74,7 @@ final class PartialFileCleanup {
                     int inner =
                             Posix.openat(folderFd, name, Posix.O_DIRECTORY | Posix.O_NOFOLLOW, 0);
                     try {
-                        removeStale(inner, name, before, false);
+                        removeStale(inner, name, false);
                     } finally {
                         Posix.close(inner);
                     }

@@ -319,7 +319,7 @@ public final class RestorePreview {
             return true; // the undone restore has put it there
         }
         if (sync != null && sync.removes()) {
-            return sync.isRemovable(at);
+            return sync.wouldClear(at);
         }
         monitor.error(at.bytes(), error);
         return false;

@@ -186,6 +186,9 @@ final class RestoreTreeWriter {
 
     private void restoreSingleFile(ManifestEntry top) throws IOException {
         byte[] path = RestoreJob.singleFileName(piece);
+        if (spec.overwrite() != Overwrite.REFUSE) {
+            removePartialFiles(EMPTY_PATH);
+        }
         if (include.includes(path)) {
             restoreNonFolder(TreePath.ROOT.child(path), top);
         }

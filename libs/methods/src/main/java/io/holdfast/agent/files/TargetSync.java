@@ -10,9 +10,7 @@ import io.holdfast.chunk.Timestamp;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -381,7 +379,7 @@ final class TargetSync implements AutoCloseable {
                 requireOwn(path, stat);
             }
         } else if (removes()) {
-            return isRemovable(at) && walk.runAt(at, this::remove);
+            return clear(folders, at);
         }
         return true;
     }
@@ -398,30 +396,54 @@ final class TargetSync implements AutoCloseable {
         return mayReplace;
     }
 
-    /** Whether all of a path that is in an entry's way may be removed. If not, logs an error that says why. */
-    boolean isRemovable(TreePath at) throws IOException {
-        List<String> reasons = new ArrayList<>();
-        boolean isExtra =
-                walk.runAt(
-                        at,
-                        new TargetWalk.Visitor() {
-                            @Override
-                            public void extra(int parentFd, byte[] path, FileScanner.Stat stat) {}
-
-                            @Override
-                            public void kept(byte[] path, String reason) {
-                                if (reasons.isEmpty()) {
-                                    reasons.add(": " + PathBytes.text(path) + " (" + reason + ")");
-                                }
-                            }
-                        });
-        if (!isExtra) {
-            monitor.error(
-                    at.bytes(),
-                    "cannot be restored until you move away what is in its place and must stay"
-                            + String.join("", reasons));
+    /** Whether the restore would clear a path that is in an entry's way. Logs an error if not, and what it would move aside. */
+    boolean wouldClear(TreePath at) throws IOException {
+        if (isAllExtra(at)) {
+            return true;
         }
-        return isExtra;
+        if (!isMovable(at)) {
+            return false;
+        }
+        monitor.warning(at.bytes(), "what the backup excludes would be moved aside");
+        return true;
+    }
+
+    /** Removes a path that is in an entry's way, and moves aside what the backup excludes there. Logs an error if it cannot. */
+    private boolean clear(FolderHandles folders, TreePath at) throws IOException {
+        if (!isAllExtra(at) && !isMovable(at)) {
+            return false;
+        }
+        if (!walk.runAt(at, this::remove)) {
+            byte[] path = at.bytes();
+            byte[] aside = KeptAside.pathFor(path, spec.job());
+            int parentFd = folders.open(RestoreFolderManager.parent(path));
+            byte[] name = RestoreFolderManager.fileName(path);
+            Posix.renameNoReplace(
+                    parentFd,
+                    name,
+                    parentFd,
+                    RestoreFolderManager.fileName(aside),
+                    Posix.stat(parentFd, name).type() == ManifestEntry.Type.DIRECTORY);
+            monitor.warning(
+                    path,
+                    "what the backup excludes was in the way, and is kept as %s until you delete it"
+                            .formatted(PathBytes.text(PathBytes.join(spec.target(), aside))));
+        }
+        return true;
+    }
+
+    private boolean isAllExtra(TreePath at) throws IOException {
+        return walk.runAt(at, (_, _, _) -> {});
+    }
+
+    private boolean isMovable(TreePath at) throws IOException {
+        Optional<byte[]> immovable = walk.findImmovable(at);
+        immovable.ifPresent(path ->
+                monitor.error(
+                        at.bytes(),
+                        "cannot be restored until you move away %s: it is a mount point, Holdfast's own, too deep, or not chosen"
+                                .formatted(PathBytes.text(path))));
+        return immovable.isEmpty();
     }
 
     /** The backup may have the folder of the other machine's agent there, whose identity must not replace this one's. */
@@ -498,7 +520,15 @@ final class TargetSync implements AutoCloseable {
 
     private void removeExtras(RestoredFiles restored) throws IOException {
         monitor.phase("remove");
-        walk.run(new Removal(this::remove, restored));
+        walk.run(
+                new Removal(this::remove, restored) {
+                    @Override
+                    public void leftoverIn(int folderFd, byte[] folder) throws IOException {
+                        Timestamp folderTime = Posix.fstat(folderFd, folder).modified();
+                        PartialFileCleanup.removeStale(folderFd, folder);
+                        Posix.futimens(folderFd, folderTime, folder);
+                    }
+                });
         warnOfLeftovers();
     }
 
@@ -568,7 +598,7 @@ final class TargetSync implements AutoCloseable {
         void add(byte[] path, FileScanner.Stat stat, ManifestEntry entry);
     }
 
-    private final class Removal implements TargetWalk.Visitor {
+    private class Removal implements TargetWalk.Visitor {
         private final CreatedFiles.Visitor removal;
         private final RestoredFiles restored;
 

@@ -50,6 +50,9 @@ final class TargetWalk implements AutoCloseable {
         /** The backup lacks this, but it must stay. */
         default void kept(byte[] path, String reason) {}
 
+        /** An open folder has a killed restore's temporary file. */
+        default void leftoverIn(int folderFd, byte[] folder) throws IOException {}
+
         /** This would be extra, were it not beyond a mount point. */
         default void beyondMountPoint(byte[] path) {}
 
@@ -122,6 +125,44 @@ final class TargetWalk implements AutoCloseable {
         return visit(path, null, Reach.EXTRA, visitor);
     }
 
+    /** Returns what keeps a path from being renamed, such as a mount point or a store, even within an excluded folder. */
+    Optional<byte[]> findImmovable(TreePath at) throws IOException {
+        monitor.checkCancelled();
+        byte[] path = at.bytes();
+        FileScanner.Stat stat = OverwriteCheck.statOrNull(folders, path);
+        if (stat == null) {
+            return Optional.empty();
+        }
+        if (!root.include().includes(path)
+                || at.depth() > MAX_DEPTH
+                || isAgentFolder(stat)
+                || isMountPoint(path, stat)) {
+            return Optional.of(path);
+        }
+        if (stat.type() != ManifestEntry.Type.DIRECTORY) {
+            return Optional.empty();
+        }
+        if (ChunkStoreExclusion.isStore(folders, path)) {
+            return Optional.of(path);
+        }
+        try (ExternalSorter names = new ExternalSorter(scratchFolder, SORT_MEMORY_BYTES)) {
+            Posix.forEachName(
+                    folders.open(path),
+                    path,
+                    name -> {
+                        names.add(name);
+                        return true;
+                    });
+            for (Iterator<byte[]> each = names.sorted(); each.hasNext(); ) {
+                Optional<byte[]> found = findImmovable(at.child(each.next()));
+                if (found.isPresent()) {
+                    return found;
+                }
+            }
+            return Optional.empty();
+        }
+    }
+
     /** @return whether everything in the folder is extra */
     private boolean visitContents(
             TreePath folder, @Nullable ManifestEntry stored, Reach reach, Visitor visitor)
@@ -180,7 +221,12 @@ final class TargetWalk implements AutoCloseable {
             return stat == null;
         }
         if (PartialFileCleanup.isTemporaryName(at.name())) {
-            return PartialFileCleanup.isStale(stat); // it goes with its folder
+            boolean isStale = PartialFileCleanup.isStale(stat);
+            if (isStale) {
+                byte[] parent = RestoreFolderManager.parent(path);
+                visitor.leftoverIn(folders.open(parent), parent);
+            }
+            return isStale;
         }
         boolean isFolder = stat.type() == ManifestEntry.Type.DIRECTORY;
         if (isFolder && at.depth() > MAX_DEPTH) {

@@ -6,13 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.standard.Overwrite;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.List;
-import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -134,30 +132,6 @@ class OverwriteTest {
         Files.delete(there.resolve("c"));
         jobs.restore(linked, there, Overwrite.CHANGED);
         assertThat(Files.getAttribute(there.resolve("a"), "unix:nlink")).isEqualTo(3);
-    }
-
-    /** What a killed agent has left goes; what another restore is about to write stays. */
-    @Test
-    void whatAnInterruptedRestoreLeftIsRemoved() throws Exception {
-        Path in = target.resolve("in");
-        Path old = in.resolve(".holdfast-" + UUID.randomUUID() + "-7");
-        Files.createDirectory(old);
-        Files.writeString(old.resolve(".holdfast-" + UUID.randomUUID() + "-8"), "half");
-        Path mine = in.resolve(".holdfast-notes");
-        Files.writeString(mine, "of a user");
-        int folder =
-                RestoreFolderManager.openTarget(PathBytes.of(in), false, new TargetSymlinkTrace());
-        try {
-            PartialFileCleanup.removeStale(
-                    folder, new byte[0], Instant.now().minusSeconds(60), true);
-            assertThat(old).as("it may be another restore's").exists();
-            PartialFileCleanup.removeStale(
-                    folder, new byte[0], Instant.now().plusSeconds(60), true);
-        } finally {
-            Posix.close(folder);
-        }
-        assertThat(Files.exists(old, LinkOption.NOFOLLOW_LINKS)).isFalse();
-        assertThat(mine).exists();
     }
 
     @Test

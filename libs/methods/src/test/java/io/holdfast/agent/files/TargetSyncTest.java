@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.common.collect.MoreCollectors;
+import io.holdfast.agent.MethodHost;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -22,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
@@ -32,6 +35,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Exact restores and warm copies of files. */
 class TargetSyncTest {
@@ -146,17 +151,122 @@ class TargetSyncTest {
         assertThat(restore(EXACT).getMessage()).contains("removed 3");
     }
 
+    /** The one file or folder that a restore has moved out of a name's way. */
+    private Path keptAside(String name) throws IOException {
+        try (Stream<Path> names = Files.list(target)) {
+            return names.filter(path -> path.toString().contains("/" + name + ".holdfast-kept-"))
+                    .collect(MoreCollectors.onlyElement());
+        }
+    }
+
     @Test
-    void anExcludedFileInTheWayFailsThePreviewToo() throws Exception {
-        jobs.rules = new FileScanner.Rules(List.of("*.log"), false, false, 0);
+    void excludedFilesInTheWayAreMovedAsideAfterAPreviewThatSaysSo() throws Exception {
+        jobs.rules = new FileScanner.Rules(List.of("*.log"), false, false, 100);
         backUp();
-        Path excluded = write(target, "two/x.log");
+        write(target, "two/x.log");
+        write(target, "two/other");
+        Files.write(target.resolve("a"), new byte[101]);
+        var before = TreeDigest.of(target);
+
+        assertThat(restore(EXACT + ",dry-run").getState()).isNotEqualTo(Outcome.State.FAILED);
+        assertThat(log).contains("two: what the backup excludes would be moved aside");
+        assertThat(TreeDigest.of(target)).isEqualTo(before);
+
+        assertThat(restore(EXACT).getState()).isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
+        assertThat(target.resolve("two")).hasContent("two");
+        assertThat(target.resolve("a/one")).hasContent("a/one");
+        assertThat(keptAside("two").toFile().list()).containsExactly("x.log");
+        assertThat(keptAside("a")).hasSize(101);
+    }
+
+    @Test
+    void aWarmCopyFollowsAFolderThatBecomesALinkAndKeepsItsExcludedFile() throws Exception {
+        jobs.rules = new FileScanner.Rules(List.of("/a/local"), false, false, 0);
+        backUp();
+        restore(WARM);
+        write(target, "a/local");
+        Files.move(source.resolve("a"), source.resolve("release"));
+        Files.createSymbolicLink(source.resolve("a"), Path.of("release"));
+        backUp();
+
+        assertThat(restore(WARM).getState()).isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
+        assertThat(log.toString()).contains("is kept as " + keptAside("a"));
+        assertThat(target.resolve("a")).isSymbolicLink();
+        assertThat(target.resolve("a/one")).hasContent("a/one");
+
+        assertThat(restore(WARM).getState()).isEqualTo(Outcome.State.COMPLETED);
+        assertThat(restore(EXACT).getState()).isEqualTo(Outcome.State.COMPLETED);
+        assertThat(keptAside("a").resolve("local")).hasContent("a/local");
+
+        jobs.rules = new FileScanner.Rules(List.of(), false, false, 0);
+        source = target;
+        target = dir.resolve("copy");
+        backUp();
+        restore(EXACT);
+        assertThat(target.toFile().list()).containsExactlyInAnyOrder("a", "release", "two");
+    }
+
+    @Test
+    void theAgentsFolderIsNotMovedAsideWithAnExcludedOne() throws Exception {
+        jobs = new TestJobs(Files.createDirectories(target.resolve("two/private/data/cache")));
+        jobs.rules = new FileScanner.Rules(List.of("private"), false, false, 0);
+        backUp();
         Path other = write(target, "two/other");
+
         for (String params : List.of(EXACT + ",dry-run", EXACT)) {
             assertThat(restore(params).getState()).isEqualTo(Outcome.State.FAILED);
-            assertThat(log).anyMatch(line -> line.endsWith("two/x.log (the backup excludes it)"));
+            assertThat(log).anyMatch(line -> line.contains("move away two/private/data"));
         }
-        assertThat(List.of(excluded, other)).allMatch(Files::exists);
+        assertThat(other).exists();
+    }
+
+    private Path partialFileIn(String folder) throws IOException {
+        return write(target, folder + ".holdfast-" + UUID.randomUUID() + "-7");
+    }
+
+    /** Restores as an agent that has started just now. */
+    private void restoreAfterRestart(String params) throws Exception {
+        Process agent = new ProcessBuilder("cat").start();
+        System.setProperty(MethodHost.AGENT_PID, Long.toString(agent.pid()));
+        try {
+            assertThat(restore(params).getState()).isEqualTo(Outcome.State.COMPLETED);
+        } finally {
+            System.clearProperty(MethodHost.AGENT_PID);
+            agent.destroy();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {WARM, EXACT})
+    void whatAKilledRestoreHasLeftGoesFromEveryFolder(String params) throws Exception {
+        jobs.rules = new FileScanner.Rules(List.of("*.log"), false, false, 0);
+        backUp();
+        restore(WARM);
+        Path excluded = write(target, "stays/x.log");
+        List<Path> left = new ArrayList<>();
+        for (String folder : List.of("", "a/", "gone/", "stays/")) {
+            left.add(partialFileIn(folder));
+        }
+        left.add(partialFileIn("a/.holdfast-" + UUID.randomUUID() + "-1/").getParent());
+
+        restoreAfterRestart(params);
+
+        assertThat(left).noneMatch(Files::exists);
+        assertThat(target.resolve("gone")).doesNotExist();
+        assertThat(excluded).exists();
+    }
+
+    @Test
+    void whatAKilledRestoreOfOneFileHasLeftGoes() throws Exception {
+        source = source.resolve("two");
+        backUp();
+        Path left = partialFileIn("");
+        Path mine = write(target, ".holdfast-notes");
+
+        restoreAfterRestart(":overwrite:changed");
+
+        assertThat(left).doesNotExist();
+        assertThat(mine).exists();
     }
 
     @Test
