@@ -156,6 +156,7 @@ class EveryGuestIT {
                 .contains("web");
         run(0, "client", "set", "crit", "--warm", "--yes");
         define(host, "db");
+        host.sh("touch -d '4 days ago' db.qcow2");
         run(0, "backup", "crit");
         host.sh("virsh destroy web");
         StatusView warm =
@@ -175,7 +176,7 @@ class EveryGuestIT {
 
         runPlan();
         assertThat(standIn.sh("virsh list --name").lines())
-                .as("db was off in every backup")
+                .as("db is retired")
                 .containsExactly("web");
         define(standIn, "new");
         standIn.sh("virsh start new");

@@ -2,6 +2,7 @@ package io.holdfast.agent.service;
 
 import io.grpc.Channel;
 import io.holdfast.agent.child.ChildProcessJobRunner;
+import io.holdfast.agent.disk.GuestPower;
 import io.holdfast.agent.disk.SystemVolumes;
 import io.holdfast.agent.files.NetworkMounts;
 import io.holdfast.agent.files.PathBytes;
@@ -192,15 +193,27 @@ final class JobTaskFactory {
                                 .setAgentVersion(options.version());
                     }
                 };
-        return transfer instanceof Method.FromSnapshot snapshot
-                ? hookedRunner.withSnapshot(
-                        id,
-                        backupOrder,
-                        input.location(),
-                        snapshot,
-                        explainStorageErrors(storage, work))
-                : hookedRunner.withHooks(
-                        id, backupOrder, input.location(), explainStorageErrors(storage, work));
+        JobTask hooked =
+                transfer instanceof Method.FromSnapshot snapshot
+                        ? hookedRunner.withSnapshot(
+                                id,
+                                backupOrder,
+                                input.location(),
+                                snapshot,
+                                explainStorageErrors(storage, work))
+                        : hookedRunner.withHooks(
+                                id,
+                                backupOrder,
+                                input.location(),
+                                explainStorageErrors(storage, work));
+        if (backupOrder.getRunBefore().isEmpty()
+                || !Source.methodsOf(input).contains(SourceKind.LIBVIRT.method())) {
+            return hooked;
+        }
+        return monitor -> {
+            GuestPower.noteRunningGuests(options.dataDir(), monitor);
+            return hooked.perform(monitor);
+        };
     }
 
     /** Wraps a task to replace raw gRPC errors with a message that names the storage and says what to do. */

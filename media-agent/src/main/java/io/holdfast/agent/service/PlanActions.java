@@ -49,10 +49,12 @@ final class PlanActions {
     }
 
     private ActionReply reply(ActionOrder order) {
+        JobMonitor monitor = new JobMonitor((_, _, _) -> {});
         try {
             return ActionReply.newBuilder()
                     .setSucceeded(true)
-                    .setMessage(order.getDryRun() ? preview(order) : perform(order))
+                    .setMessage(order.getDryRun() ? preview(order) : perform(order, monitor))
+                    .setWarns(monitor.warnings() > 0)
                     .build();
         } catch (IOException | InterruptedException | IllegalArgumentException e) {
             return ActionReply.newBuilder().setMessage(ErrorText.of(e)).build();
@@ -69,12 +71,14 @@ final class PlanActions {
         return "Not run, since this is a dry run";
     }
 
-    private String perform(ActionOrder order) throws IOException, InterruptedException {
+    private String perform(ActionOrder order, JobMonitor monitor)
+            throws IOException, InterruptedException {
         Duration timeout = Duration.ofSeconds(order.getTimeoutSeconds());
-        JobMonitor monitor = new JobMonitor((_, _, _) -> {});
         switch (order.getKind()) {
             case RUN_HOOK -> runHook(order, timeout);
-            case START_GUEST -> GuestPower.start(home, order.getSubject(), monitor);
+            case START_GUEST -> {
+                return GuestPower.start(home, order.getSubject(), monitor);
+            }
             case STOP_GUEST -> GuestPower.shutDown(home, order.getSubject(), timeout, monitor);
             case CHECK -> awaitCheck(order, timeout);
             case KIND_UNSPECIFIED, UNRECOGNIZED ->

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.disk.GuestPower;
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.agent.service.AgentFixture;
@@ -392,10 +393,90 @@ class GuestRecoveryIT extends LibvirtMachine {
         assertNothingLeft();
     }
 
+    /** Loses a guest with all that the agent knows of it, and restores it as a plan does. */
+    private static AgentFixture.Run recover(Backup backup, String name) throws IOException {
+        sh("virsh destroy %1$s || true; virsh undefine %1$s; rm -rf agent/guests".formatted(name));
+        return host.restore(backup, "libvirt://" + name + "?start", order -> order.setByPlan(true));
+    }
+
+    /** Runs a plan's step that starts a guest. @return how often it warns */
+    private static int startByPlan(String name) throws IOException {
+        JobMonitor monitor = new JobMonitor((_, _, _) -> {});
+        var _ = GuestPower.start(host.dir.resolve("agent"), name, monitor);
+        return monitor.warnings();
+    }
+
+    @Test
+    void aPlanStartsAGuestThatAHookShutsDownForEachBackup() throws Exception {
+        guest("nightly", BIOS, "");
+        host.program("agent/hooks/off", "virsh -c %s destroy nightly".formatted(sh("virsh uri")));
+        JobOrder.Builder order = host.order("libvirt://nightly");
+        order.getBackupBuilder().setRunBefore("off").setRunSeconds(300);
+        Backup backup = new Backup(order.build(), host.fixture.run(order.build())).complete();
+        assertThat(sh("virsh domstate nightly")).isEqualTo("shut off");
+
+        complete(recover(backup, "nightly"));
+
+        assertThat(sh("virsh domstate nightly")).isEqualTo("running");
+    }
+
+    @Test
+    void aPlanLeavesARetiredGuestOffOnEitherHost() throws Exception {
+        guest("old", BIOS, "");
+        sh("virsh destroy old; touch -d '4 days ago' old.qcow2 $ROOT/var/log/libvirt/qemu/old.log");
+        Backup backup = host.backup("libvirt://old").complete();
+        assertThat(startByPlan("old")).isZero();
+        assertThat(sh("virsh domstate old")).isEqualTo("shut off");
+
+        assertThat(complete(recover(backup, "old")).getMessage()).contains("retired");
+
+        assertThat(startByPlan("old")).isZero();
+        assertThat(sh("virsh domstate old")).isEqualTo("shut off");
+    }
+
+    @Test
+    void aPlanWarnsOfAGuestThatHasRunUnseenUnlessItHasAutostart() throws Exception {
+        guest("maybe", BIOS, "");
+        sh("virsh destroy maybe; touch -d '4 days ago' maybe.qcow2");
+        Backup unknown = host.backup("libvirt://maybe").complete();
+        sh("virsh autostart maybe");
+        Backup withAutostart = host.backup("libvirt://maybe").complete();
+
+        assertThat(warnings(recover(unknown, "maybe"))).contains("virsh start 'maybe'");
+        assertThat(startByPlan("maybe")).isOne();
+        assertThat(sh("virsh domstate maybe")).isEqualTo("shut off");
+
+        complete(recover(withAutostart, "maybe"));
+        assertThat(sh("virsh domstate maybe")).isEqualTo("running");
+    }
+
+    @Test
+    void aGuestWithoutADiskIsBackedUpFollowedTestedAndStarted() throws Exception {
+        sh(
+                """
+                echo "<domain type='qemu'><name>netboot</name><memory unit='MiB'>64</memory>%s</domain>" >new.xml
+                virsh define new.xml; virsh start --paused netboot
+                """
+                        .formatted(BIOS));
+        String uuid = sh("virsh domuuid netboot");
+        Backup running = host.backup("libvirt://netboot").complete();
+        sh("virsh destroy netboot");
+        Backup off = host.backup("libvirt://netboot").complete();
+
+        complete(host.restore(running, "libvirt://netboot?warm"));
+        complete(host.restore(off, "libvirt://netboot?warm"));
+        assertThat(complete(host.restore(off, "libvirt://netboot?test")).getMessage())
+                .contains("boot is not tested");
+        complete(recover(off, "netboot"));
+
+        assertThat(sh("virsh list --state-running --uuid")).isEqualTo(uuid);
+    }
+
     @Test
     void aGuestIsNeverForcedOff() throws Exception {
         Path home = host.dir.resolve("agent");
         guest("deaf", BIOS, "");
+        GuestPower.noteRunningGuests(home, QUIET);
         sh("virsh destroy deaf");
         GuestPower.shutDown(home, "deaf", Duration.ZERO, QUIET);
         GuestPower.shutDown(home, "nobody", Duration.ZERO, QUIET);

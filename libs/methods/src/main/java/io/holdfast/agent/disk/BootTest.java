@@ -234,7 +234,11 @@ final class BootTest {
                                 .formatted(name, disks, String.join(" ", errors)));
             }
             try {
-                return watch(disks);
+                // Without its network, such a guest has nothing to boot from.
+                return guest.disks().isEmpty()
+                        ? "Guest %s starts, in isolation. It has no disk, so its boot is not tested"
+                                .formatted(name)
+                        : watch(disks);
             } finally {
                 takeScreenshot();
                 var _ = host.tryVirsh("destroy", uuid);

@@ -44,12 +44,14 @@ final class GuestBackup {
                     new Omitted("tpm", "[backend[@type!='emulator' or source]]", "TPM state"));
 
     private final LibvirtHost host;
+    private final GuestSightings sightings;
     private final String uuid;
     private final DumpWriter dump;
     private final JobMonitor monitor;
 
-    GuestBackup(LibvirtHost host, String uuid, DumpWriter dump) {
+    GuestBackup(LibvirtHost host, Path home, String uuid, DumpWriter dump) {
         this.host = host;
+        this.sightings = new GuestSightings(host, home);
         this.uuid = uuid;
         this.dump = dump;
         this.monitor = dump.monitor();
@@ -66,14 +68,8 @@ final class GuestBackup {
         List<GuestDefinition.Disk> disks =
                 live.disks().stream().filter(disk -> !skipped.contains(disk.name())).toList();
         reportOmissions(new GuestDefinition(xml), live, skipped);
-        if (disks.isEmpty()) {
-            throw new JobFailed(
-                    "Guest "
-                            + live.value("name")
-                            + " has no disk to back up. Remove it from the sources; libvirt://* takes except:NAME");
-        }
         dump.add(DEFINITION_FILE, (xml + "\n").getBytes(StandardCharsets.UTF_8));
-        if (host.virsh("list", "--all", "--autostart", "--uuid").contains(uuid)) {
+        if (host.hasAutostart(uuid)) {
             dump.addNote(AUTOSTART_KEY, "yes");
         }
         for (GuestStateFile kind : GuestStateFile.values()) {
@@ -82,8 +78,15 @@ final class GuestBackup {
                 addState(kind, file.get());
             }
         }
-        if (live.value("@id").isEmpty()) {
-            DormantGuests.noteShutOff(dump);
+        boolean isOff = live.value("@id").isEmpty();
+        if (isOff) {
+            sightings.judge(uuid).noteIn(dump);
+        } else {
+            sightings.noteRunning(uuid);
+        }
+        if (disks.isEmpty()) {
+            monitor.say("libvirt", "the guest has no disk to back up");
+        } else if (isOff) {
             readShutOff(disks);
             // No later backup can build on a checkpoint from before this one.
             new GuestCheckpoints(host, uuid, trackableImages(disks), monitor).removeAllOffline();

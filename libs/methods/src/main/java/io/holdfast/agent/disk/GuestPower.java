@@ -2,6 +2,7 @@ package io.holdfast.agent.disk;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.common.ErrorText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,6 +22,22 @@ public final class GuestPower {
 
     static void noteStart(String uuid) {
         STARTS.put(uuid, System.nanoTime());
+    }
+
+    /**
+     * Remembers which guests run, before a hook may shut them down. A failure is only logged, since the backup reports its own.
+     *
+     * @param home the agent's folder
+     */
+    public static void noteRunningGuests(Path home, JobMonitor monitor) {
+        try {
+            LibvirtHost host = new LibvirtHost(home);
+            for (String uuid : host.activeGuests()) {
+                new GuestSightings(host, home).noteRunning(uuid);
+            }
+        } catch (IOException e) {
+            monitor.say("libvirt", "the running guests are not noted: " + ErrorText.of(e));
+        }
     }
 
     /**
@@ -56,6 +73,9 @@ public final class GuestPower {
             return;
         }
         String uuid = defined.get();
+        if (host.isActive(uuid)) {
+            new GuestSightings(host, home).noteRunning(uuid);
+        }
         long start = System.nanoTime();
         Duration nextRequest = Duration.ZERO;
         while (host.isActive(uuid)) {
@@ -74,30 +94,38 @@ public final class GuestPower {
     }
 
     /**
-     * Starts a guest unless it runs, or is one of the {@link DormantGuests}.
+     * Starts a guest that is {@linkplain GuestUse in use}, unless it runs.
      *
      * @param home the agent's folder
+     * @return why the guest stays off; empty if it runs
      * @throws JobFailed if there is no such guest, or it is paused or cannot start
      */
-    public static void start(Path home, String name, JobMonitor monitor) throws IOException {
+    public static String start(Path home, String name, JobMonitor monitor) throws IOException {
         LibvirtHost host = new LibvirtHost(home);
         String uuid = host.requireGuestUuid(name);
-        DormantGuests dormant = new DormantGuests(home);
-        if (!host.isActive(uuid) && dormant.contains(name)) {
-            monitor.say("libvirt", "guest " + name + " stays shut off, as it was");
-            return;
-        }
-        dormant.record(name, false);
+        GuestSightings sightings = new GuestSightings(host, home);
         if (!host.isActive(uuid)) {
-            host.virsh("start", uuid);
-            noteStart(uuid);
+            switch (sightings.judge(uuid)) {
+                case IN_USE -> {
+                    host.virsh("start", uuid);
+                    noteStart(uuid);
+                }
+                case RETIRED -> {
+                    return "Guest " + name + " is retired, and stays shut off";
+                }
+                case UNKNOWN -> {
+                    monitor.warn(GuestUse.unknownWarning(name));
+                    return GuestUse.unknownWarning(name);
+                }
+            }
         }
+        sightings.noteRunning(uuid);
         String state = host.state(uuid);
         if (!state.equals(LibvirtHost.RUNNING)) {
             throw new JobFailed(
                     "Guest %s is %s instead of running. See: virsh domstate --reason '%s'"
                             .formatted(name, state, name));
         }
-        monitor.say("libvirt", "guest " + name + " runs");
+        return "";
     }
 }

@@ -81,7 +81,7 @@ record GuestRestore(
         if (existing.isPresent() && host.isInUse(existing.get())) {
             throw WarmCopy.inUse("Guest " + name + " is running or saved");
         }
-        if (diskNames(stored).isEmpty()) {
+        if (!stored.names().contains(GuestBackup.DEFINITION_FILE) && diskNames(stored).isEmpty()) {
             throw JobFailed.refusal(
                     "This backup has no disk; nothing was restored. Choose a backup of a guest");
         }
@@ -122,8 +122,8 @@ record GuestRestore(
     /** @param output has the flags */
     String run(Identifier output) throws IOException {
         boolean defineGuest = !output.has(NO_DEFINE_FLAG);
-        boolean staysOff = DormantGuests.staysOff(stored);
-        boolean start = Flag.START.isIn(output) && !staysOff;
+        GuestUse use = GuestUse.notedIn(stored);
+        boolean start = Flag.START.isIn(output) && (use == GuestUse.IN_USE || !stored.isByPlan());
         stored.requireTrusted("A guest's definition can give it any file or device of its host");
         GuestDefinition guest = definition(stored);
         Optional<String> existing = host.findGuestUuid(name);
@@ -142,6 +142,7 @@ record GuestRestore(
         DiskOrigin origin = chooseOrigin(start);
         Map<String, Path> images = origin == DiskOrigin.WARM_COPY ? warmImages() : newImages();
         images.values().forEach(image -> oldImages.remove(image.toString()));
+        boolean isCopy = !guest.value("name").equals(name);
         setIdentity(guest, existing);
         guest.setDisks(images, presentMedia(guest), stored.monitor()::warn);
         Map<GuestStateFile, Path> state = planStateFiles(guest);
@@ -166,20 +167,29 @@ record GuestRestore(
             } else {
                 warm.discard();
             }
-            new DormantGuests(home).record(name, staysOff);
+            if (defineGuest) {
+                new GuestSightings(host, home)
+                        .noteRestored(
+                                guest.value("uuid"),
+                                start ? GuestUse.IN_USE : isCopy ? GuestUse.UNKNOWN : use);
+            }
             if (start) {
                 start(guest.value("uuid"), images);
             }
         }
-        return "Guest %s %s %s%s, with its disks in %s%s%s%s"
+        boolean staysOff = Flag.START.isIn(output) && !start;
+        if (staysOff && use == GuestUse.UNKNOWN) {
+            stored.monitor().warn(GuestUse.unknownWarning(name));
+        }
+        return "Guest %s %s %s%s%s%s%s%s"
                 .formatted(
                         name,
                         stored.dryRun() ? "would be" : "is",
                         !defineGuest
                                 ? "restored but not defined"
                                 : existing.isPresent() ? "replaced" : "restored",
-                        start ? " and started" : staysOff ? " and left shut off, as it was" : "",
-                        folder,
+                        start ? " and started" : staysOff ? whyOff(use) : "",
+                        images.isEmpty() ? "" : ", with its disks in " + folder,
                         origin == DiskOrigin.WARM_COPY
                                 ? ". They were its warm copy; " + warm.summary()
                                 : "",
@@ -188,6 +198,12 @@ record GuestRestore(
                                 : ". Its former disks are kept for a week: "
                                         + String.join(", ", oldImages),
                         stored.dryRun() ? "" : nextStepHint(defineGuest, start, xml));
+    }
+
+    private static String whyOff(GuestUse use) {
+        return use == GuestUse.RETIRED
+                ? " and left shut off, since it is retired"
+                : " and left shut off, since it is unknown whether it is in use";
     }
 
     /** Also checks the free space. */

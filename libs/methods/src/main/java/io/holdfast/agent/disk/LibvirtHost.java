@@ -135,6 +135,21 @@ final class LibvirtHost {
         return virsh("list", "--uuid").contains(uuid);
     }
 
+    /** The UUIDs of the guests that are {@link #isActive}. */
+    List<String> activeGuests() throws IOException {
+        return virsh("list", "--uuid").lines().map(String::strip).toList();
+    }
+
+    /** Whether a guest starts with its host. */
+    boolean hasAutostart(String uuid) throws IOException {
+        return virsh("list", "--all", "--autostart", "--uuid").contains(uuid);
+    }
+
+    /** The file to which libvirt appends each start and end of a guest. */
+    Path logFile(String name) {
+        return toLocalPath(STATE_FOLDER).resolve("../../log/libvirt/qemu", name + ".log");
+    }
+
     /** A guest's state as libvirt names it. */
     String state(String uuid) throws IOException {
         return virsh("domstate", uuid);

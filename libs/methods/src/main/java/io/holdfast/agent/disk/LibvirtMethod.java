@@ -119,7 +119,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
                         "Another job is backing up guest " + name + ". Wait until it finishes");
             }
             try {
-                new GuestBackup(host, uuid, dump).run(skipped, checkpoints.equals("yes"));
+                new GuestBackup(host, home, uuid, dump).run(skipped, checkpoints.equals("yes"));
             } finally {
                 BUSY_GUESTS.remove(uuid);
             }
