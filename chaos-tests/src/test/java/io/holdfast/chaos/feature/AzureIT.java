@@ -1,10 +1,12 @@
 package io.holdfast.chaos.feature;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.chunk.bucket.Azurite;
 import io.holdfast.drill.tree.TreeDigest;
 import io.holdfast.drill.tree.TreeMutator;
+import io.holdfast.node.api.StatusView;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** DR keeps its backups in Azurite. The local site is lost, and then DR's own disk. */
 class AzureIT {
     private static final String LOCATION = Azurite.CONTAINER + "/d1";
+
+    private static boolean lacksLock(StatusView status) {
+        return status.needs().stream().anyMatch(need -> need.kind().equals("bucket-unlocked"));
+    }
 
     @Test
     void backupsAreRestoredFromTheContainerAlone(@TempDir Path temp) throws Exception {
@@ -27,6 +33,9 @@ class AzureIT {
                             azure.endpoint().toString(),
                             "--credentials",
                             azure.keyFile().toString());
+            assertThatThrownBy(() -> cluster.holdfast.attachBucket("d1", place))
+                    .hasMessageContaining("--accept-unlocked");
+            cluster.holdfast.attachBucket("d1", place, "--accept-unlocked");
             cluster.holdfast.attachBucket("d1", place, "--tail-seconds", "1", "--cache-gb", "0");
             cluster.processes.kill(List.of("d1"));
             cluster.launch.startServer("d1");
@@ -59,6 +68,8 @@ class AzureIT {
                     .isNotEmpty()
                     .allMatch(sample -> sample.problems().isEmpty());
 
+            assertThat(lacksLock(cluster.holdfast.status())).isFalse();
+
             cluster.loseLocalSiteAndFailOver();
             cluster.restoresTo(piece, expected, "after-failover");
 
@@ -68,6 +79,8 @@ class AzureIT {
             cluster.launch.startServer("d1");
             cluster.awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);
             cluster.restoresTo(piece, expected, "after-fetch");
+            // The fetch has not accepted the lack of locks.
+            cluster.awaitStatus(AzureIT::lacksLock);
         }
     }
 }

@@ -118,7 +118,8 @@ class SupportBundleIT {
                         "--endpoint",
                         azure.endpoint().toString(),
                         "--credentials",
-                        azure.keyFile().toString()));
+                        azure.keyFile().toString()),
+                "--accept-unlocked");
         cluster.processes.kill(List.of("l1", "d1"));
         String password = secret("catalog password");
         String url =

@@ -77,7 +77,8 @@ final class ChunkStoreServer {
                         .or(report::waitingSince)
                         .map(since -> Micros.of(since))
                         .orElse(0L),
-                report.waitingBytes());
+                report.waitingBytes(),
+                report.lacksLock());
     }
 
     Optional<FolderChunkStore> openStore(NodeStoreBinding storeBinding)

@@ -49,7 +49,8 @@ class AzureBucketIT extends BucketContractTest {
                                 Optional.empty(),
                                 Duration.ofMinutes(5),
                                 0,
-                                Duration.ofDays(90)));
+                                Duration.ofDays(90),
+                                true));
     }
 
     private Path useKey(String text) throws IOException {

@@ -39,7 +39,8 @@ class AzureProxyTest {
                         Optional.empty(),
                         Duration.ofHours(1),
                         0,
-                        Duration.ofDays(90));
+                        Duration.ofDays(90),
+                        false);
         return new AzureBucket(
                 new AzureConnection(
                         settings,

@@ -67,7 +67,8 @@ class S3DialectTest {
                                 Optional.empty(),
                                 Duration.ofHours(1),
                                 0,
-                                Duration.ofDays(90)));
+                                Duration.ofDays(90),
+                                false));
     }
 
     private static String ok(String body) {

@@ -219,7 +219,8 @@ public final class S3Server implements AutoCloseable {
                 Optional.empty(),
                 Duration.ofHours(1),
                 0,
-                Duration.ofDays(90));
+                Duration.ofDays(90),
+                true);
     }
 
     @Override

@@ -94,9 +94,14 @@ public record HostHealthReport(
      * @param trouble why the store cannot update the bucket; empty if it can
      * @param sinceMicros when the trouble began; without trouble, since when the oldest full pack has waited, or 0
      * @param waitingBytes the bytes that are only on the store's disk
+     * @param lacksLock whether it cannot enforce the policies' locks, and nobody has accepted that
      */
     public record BucketState(
-            String location, String trouble, long sinceMicros, long waitingBytes) {
+            String location,
+            String trouble,
+            long sinceMicros,
+            long waitingBytes,
+            boolean lacksLock) {
         public BucketState {
             location = truncate(location);
             trouble = truncate(trouble);

@@ -237,6 +237,7 @@ final class SiteProtoCodec {
                 .setTrouble(b.trouble())
                 .setSinceMicros(b.sinceMicros())
                 .setWaitingBytes(b.waitingBytes())
+                .setLacksLock(b.lacksLock())
                 .build();
     }
 
@@ -248,7 +249,8 @@ final class SiteProtoCodec {
                                 p.getLocation(),
                                 p.getTrouble(),
                                 p.getSinceMicros(),
-                                Math.max(0, p.getWaitingBytes())));
+                                Math.max(0, p.getWaitingBytes()),
+                                p.getLacksLock()));
     }
 
     private static Flow toProto(ShipFlow f) {

@@ -30,7 +30,7 @@ class SiteProtoCodecTest {
                     List.of(),
                     Optional.of(
                             new HostHealthReport.BucketState(
-                                    "s3://backups/d1", "away", 6_000, 4711)),
+                                    "s3://backups/d1", "away", 6_000, 4711, true)),
                     Optional.of(
                             new HostHealthReport.Intake(
                                     "/srv/d1/data",

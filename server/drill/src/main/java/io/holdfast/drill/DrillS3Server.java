@@ -71,7 +71,8 @@ final class DrillS3Server {
                 "--endpoint",
                 endpoint,
                 "--credentials",
-                credentialsFile().toString());
+                credentialsFile().toString(),
+                "--accept-unlocked");
     }
 
     private Path credentialsFile() {

@@ -47,6 +47,7 @@ final class BucketOptions {
                 Optional.ofNullable(caFile).map(Path::toAbsolutePath),
                 Duration.ofMinutes(5),
                 0,
-                Duration.ofDays(90));
+                Duration.ofDays(90),
+                false);
     }
 }

@@ -97,6 +97,12 @@ final class BucketCommands {
                 description = "Interval for verifying all data in the bucket. Default: 90.")
         private @Nullable Integer scrubDays;
 
+        @Option(
+                names = "--accept-unlocked",
+                description =
+                        "Accept a bucket without object lock, or an Azure container: whoever has its key can delete backups there, also locked ones.")
+        private boolean acceptsUnlocked;
+
         @Mixin private JsonOption json = new JsonOption();
 
         /** @param previous the store's current settings, used for the options that are not given */
@@ -120,7 +126,9 @@ final class BucketCommands {
                             .orElse(2_000_000_000L),
                     mapOption(scrubDays, n -> Duration.ofDays(n))
                             .or(() -> previous.map(BucketSettings::scrub))
-                            .orElse(Duration.ofDays(90)));
+                            .orElse(Duration.ofDays(90)),
+                    acceptsUnlocked
+                            || previous.filter(BucketSettings::acceptsUnlocked).isPresent());
         }
 
         private static <T, U> Optional<U> mapOption(@Nullable T option, Function<T, U> read) {
@@ -162,7 +170,7 @@ final class BucketCommands {
                 "             --credentials /etc/holdfast/s3-key \\",
                 "             --config /srv/holdfast/nodes/d1/node.yml",
                 "         holdfast storage attach azure://acme/backups/d1 \\",
-                "             --credentials /etc/holdfast/azure-key \\",
+                "             --credentials /etc/holdfast/azure-key --accept-unlocked \\",
                 "             --config /srv/holdfast/nodes/d1/node.yml"
             })
     static final class Attach extends AtBucket {

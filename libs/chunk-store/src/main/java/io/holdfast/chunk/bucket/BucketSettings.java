@@ -22,6 +22,7 @@ import java.util.regex.Pattern;
  * @param tail how long an acknowledged frame may wait for its pack to fill before it goes to the bucket
  * @param cacheBytes how much of the newest packs stays on disk after upload
  * @param scrub how often all data is read back from the bucket
+ * @param acceptsUnlocked whether an operator has accepted that the bucket may not enforce the policies' locks
  */
 public record BucketSettings(
         BucketLocation location,
@@ -31,7 +32,8 @@ public record BucketSettings(
         Optional<Path> authorities,
         Duration tail,
         long cacheBytes,
-        Duration scrub) {
+        Duration scrub,
+        boolean acceptsUnlocked) {
     private static final String FIRST_LINE = "holdfastBucket 1";
     private static final Pattern REGION_PATTERN = Pattern.compile("[A-Za-z0-9_-]{1,64}");
     private static final Pattern ENDPOINT_PATTERN =
@@ -81,6 +83,7 @@ public record BucketSettings(
                 + endpoint.map(uri -> "\nendpoint " + uri).orElse("")
                 + credentials.map(file -> "\ncredentials " + file).orElse("")
                 + authorities.map(file -> "\nauthorities " + file).orElse("")
+                + (acceptsUnlocked ? "\nacceptsUnlocked yes" : "")
                 + "\n";
     }
 
@@ -106,7 +109,8 @@ public record BucketSettings(
                                 .map(BucketSettings::parsePath),
                         Duration.ofSeconds(takeNumber(lines, "tailSeconds", 9)),
                         takeNumber(lines, "cacheBytes", 18),
-                        Duration.ofDays(takeNumber(lines, "scrubDays", 9)));
+                        Duration.ofDays(takeNumber(lines, "scrubDays", 9)),
+                        lines.remove("acceptsUnlocked", "yes"));
         if (!lines.isEmpty()) {
             throw invalid("", "no line that is unknown here");
         }

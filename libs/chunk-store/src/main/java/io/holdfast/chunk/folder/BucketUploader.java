@@ -72,6 +72,7 @@ public final class BucketUploader {
 
     private volatile Optional<BucketSyncStatus.SyncError> lastFailure = Optional.empty();
     private volatile Consumer<String> eventListener = _ -> {};
+    private volatile boolean lacksLock;
     private volatile boolean closed;
 
     // Accessed only by the thread that runs the rounds.
@@ -169,7 +170,7 @@ public final class BucketUploader {
                         .map(Instant::ofEpochMilli)
                         .findFirst();
         return new BucketSyncStatus(
-                lastFailure, waiting, since, backlog.storedBytes(), backend.traffic());
+                lastFailure, waiting, since, backlog.storedBytes(), backend.traffic(), lacksLock);
     }
 
     private void run() {
@@ -298,6 +299,7 @@ public final class BucketUploader {
                             .formatted(backend.settings.location()));
         }
         hasObjectLock = backend.bucket().hasObjectLock();
+        lacksLock = !hasObjectLock && !backend.settings.acceptsUnlocked();
         lastClaimCheck = clock.instant();
     }
 

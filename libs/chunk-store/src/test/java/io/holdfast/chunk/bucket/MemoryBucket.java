@@ -61,7 +61,8 @@ public final class MemoryBucket implements Bucket {
                 Optional.empty(),
                 tail,
                 cacheBytes,
-                Duration.ofDays(90));
+                Duration.ofDays(90),
+                true);
     }
 
     private void ask(String request) throws IOException {

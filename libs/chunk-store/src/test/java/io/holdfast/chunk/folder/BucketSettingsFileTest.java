@@ -625,6 +625,46 @@ class BucketSettingsFileTest {
         assertAllLocked("packs/");
     }
 
+    /** Reads them as a release that knew no such line has written them. */
+    private static BucketSettings withoutAcceptance(BucketSettings accepting) {
+        return BucketSettings.parse(accepting.text().replace("acceptsUnlocked yes\n", ""));
+    }
+
+    @Test
+    void aBucketThatCannotLockIsAttachedOnlyIfThatIsAccepted() throws Exception {
+        Path other = temp.resolve("other");
+        MemoryBucket plain = new MemoryBucket(clock, false);
+
+        assertThatThrownBy(() ->
+                        BucketSettingsFile.attach(other, withoutAcceptance(settings), _ -> plain))
+                .hasMessageContaining("--accept-unlocked");
+        assertThat(other).doesNotExist();
+        assertThat(plain.items("")).isEmpty();
+
+        BucketSettingsFile.attach(other, settings, _ -> plain);
+        assertThat(BucketSettingsFile.read(other).orElseThrow().acceptsUnlocked()).isTrue();
+        assertThat(BucketSettingsFile.attach(folder, withoutAcceptance(settings), opener).locks())
+                .isTrue();
+    }
+
+    @Test
+    void anAttachedBucketThatCannotLockKeepsWorkingAndIsReportedUnlessAccepted() throws Exception {
+        bucket.locks = false;
+        flush();
+        assertThat(mover().status().lacksLock()).isFalse();
+
+        settings = withoutAcceptance(settings);
+        reopen();
+        put(locked(first, "P30D"));
+        flush();
+        assertThat(bucket.items("packs/")).isNotEmpty();
+        assertThat(mover().status().lacksLock()).isTrue();
+
+        bucket.locks = true;
+        flush();
+        assertThat(mover().status().lacksLock()).isFalse();
+    }
+
     private void assertAllLocked(String prefix) throws IOException {
         for (Item item : bucket.items(prefix)) {
             assertThat(bucket.delete(item.key(), item.version())).as(item.key()).isFalse();

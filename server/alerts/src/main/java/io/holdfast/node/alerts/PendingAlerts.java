@@ -223,7 +223,8 @@ final class PendingAlerts {
                     state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC
                             || state.hasOneSite();
             case "no-answer" -> answers;
-            case "disk", "clock", "alert-fails", "bucket", "flood" -> learnt && answers;
+            case "disk", "clock", "alert-fails", "bucket", "bucket-unlocked", "flood" ->
+                    learnt && answers;
             case "damage",
                     "device-elsewhere",
                     "certificate",

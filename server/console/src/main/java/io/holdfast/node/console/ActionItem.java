@@ -107,6 +107,7 @@ public record ActionItem(String text, String button, String page) {
             case "rpo-at-risk", "fenced", "not-shipped", "stuck" -> to("See the sites", "/dr");
             case "returned" -> to("See the report", "/dr#report");
             case "bucket",
+                    "bucket-unlocked",
                     "damage",
                     "deletion-fails",
                     "deletion-waits",

@@ -28,6 +28,9 @@ public final class BucketHealthChecks {
                 .filter(bucket -> bucket.trouble().isEmpty() && bucket.sinceMicros() > 0)
                 .filter(bucket -> nowMicros - bucket.sinceMicros() >= Micros.of(MAX_UPLOAD_LAG))
                 .ifPresent(bucket -> needs.add(uploadsLagging(f, bucket)));
+        f.bucket()
+                .filter(HostHealthReport.BucketState::lacksLock)
+                .ifPresent(bucket -> needs.add(unlocked(f.node(), bucket)));
         String location = f.bucket().map(HostHealthReport.BucketState::location).orElse("");
         for (DeviceResource device : f.devices()) {
             if (device.bucket().filter(wanted -> !wanted.toString().equals(location)).isPresent()) {
@@ -62,6 +65,16 @@ public final class BucketHealthChecks {
                                 SpaceHealthChecks.describeTopSenders(
                                         f.senders(), bucket.waitingBytes() / 2)),
                 "holdfast jobs");
+    }
+
+    private static Need unlocked(String node, HostHealthReport.BucketState bucket) {
+        return new Need(
+                "bucket-unlocked",
+                "node " + node,
+                "Node %s keeps its backups in %s, which enforces no lock: whoever has its key can delete them. Enable object lock there, or accept that on the node's machine and restart the node"
+                        .formatted(node, bucket.location()),
+                "holdfast storage attach %s --accept-unlocked --config /srv/holdfast/nodes/%s/node.yml"
+                        .formatted(bucket.location(), node));
     }
 
     private static Need locationMismatch(String node, DeviceResource device, String location) {

@@ -56,9 +56,20 @@ class HealthChecksTest {
                 "l1",
                 Optional.of(
                         new HostHealthReport.BucketState(
-                                "s3://backups/l1", trouble, at(since), 5_000)),
+                                "s3://backups/l1", trouble, at(since), 5_000, false)),
                 List.of(devices),
                 List.of(new SpaceHealthChecks.HeavySender("crit", 4_000, 3_000, false)));
+    }
+
+    @Test
+    void aBucketThatCannotLockIsReported() {
+        var unlocked = new HostHealthReport.BucketState("azure://acme/backups", "", 0, 0, true);
+
+        Need need = need(new Fact.BucketState("d1", Optional.of(unlocked), List.of(), List.of()));
+
+        assertThat(need.kind()).isEqualTo("bucket-unlocked");
+        assertThat(need.line())
+                .contains("Next: holdfast storage attach azure://acme/backups --accept-unlocked");
     }
 
     @Test
@@ -101,7 +112,8 @@ class HealthChecksTest {
         assertThat(atDr.what()).contains(named);
         assertThat(SpaceHealthChecks.withoutClients(atDr).what()).endsWith("1.0 MB free");
         var slow =
-                new HostHealthReport.BucketState("s3://b", "", at("2026-03-04T06:00:00Z"), 500_000);
+                new HostHealthReport.BucketState(
+                        "s3://b", "", at("2026-03-04T06:00:00Z"), 500_000, false);
         assertThat(need(new Fact.BucketState("d1", Optional.of(slow), List.of(), senders)).what())
                 .contains(named);
     }

@@ -43,6 +43,7 @@ public record StoragePage(
                     "pool-member",
                     "disk",
                     "bucket",
+                    "bucket-unlocked",
                     "device-elsewhere",
                     "index",
                     "not-shipped",
