@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -37,6 +38,19 @@ class ExternalProgramTest {
                         "LANG=C.UTF-8",
                         "TZ=UTC",
                         "PATH=" + ExternalProgram.DEFAULT_SEARCH_PATH);
+    }
+
+    /** That of RHEL 7 knows neither names nor {@code --init-groups}. */
+    @Test
+    void setprivGetsOnlyNumbers() throws IOException {
+        Files.createSymbolicLink(dir.resolve("setpriv"), Path.of("/bin/echo"));
+
+        assertThat(
+                        shell("true")
+                                .withEnv("PATH", dir + ":" + ExternalProgram.DEFAULT_SEARCH_PATH)
+                                .runAs("nobody")
+                                .runForText(monitor, ""))
+                .matches("--reuid=\\d+ --regid=\\d+ --groups=[\\d,]+ -- .*");
     }
 
     @Test

@@ -54,7 +54,9 @@ public final class FilesMethod implements Method {
         this.cacheFolder = cacheFolder;
         this.workers = workers;
         this.clock = clock;
-        this.snapshots = new OptionalSnapshots(cacheFolder.resolveSibling(""));
+        this.snapshots =
+                new OptionalSnapshots(
+                        cacheFolder.resolveSibling(""), SnapshotViewBuilder::buildIfPossible);
     }
 
     @Override

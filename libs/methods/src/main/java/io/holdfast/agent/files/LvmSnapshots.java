@@ -209,15 +209,6 @@ public final class LvmSnapshots {
         }
     }
 
-    boolean isIntact() {
-        try {
-            requireIntact();
-            return true;
-        } catch (IOException _) {
-            return false;
-        }
-    }
-
     /**
      * Removes the snapshots, if any.
      *

@@ -13,9 +13,22 @@ import java.util.function.Function;
 final class OptionalSnapshots {
     private final Path journalFolder;
     private final BtrfsSnapshotManager subvolumes;
+    private final Views views;
+
+    /** See {@link SnapshotViewBuilder#buildIfPossible}. */
+    interface Views {
+        Optional<SnapshotView> build(
+                BackupJob.Spec spec,
+                Path source,
+                BtrfsSnapshotManager subvolumes,
+                LvmSnapshots volumes,
+                JobMonitor monitor)
+                throws IOException;
+    }
 
     /** @param home the agent's folder for data */
-    OptionalSnapshots(Path home) {
+    OptionalSnapshots(Path home, Views views) {
+        this.views = views;
         // Apart from that of SnapshotMethod, which would take a running job's snapshots for
         // leftovers.
         this.journalFolder = home.resolve("optional-snapshots");
@@ -41,14 +54,13 @@ final class OptionalSnapshots {
         try (Closer cleanup = Closer.create()) {
             cleanup.register(warning(monitor, () -> subvolumes.remove(spec.job())));
             cleanup.register(warning(monitor, volumes::remove));
-            Optional<SnapshotView> view =
-                    SnapshotViewBuilder.buildIfPossible(spec, source, subvolumes, volumes, monitor);
+            Optional<SnapshotView> view = views.build(spec, source, subvolumes, volumes, monitor);
             if (view.isPresent()) {
                 cleanup.register(view.get()::close);
                 try {
                     return jobs.apply(then).run(source, view.get());
                 } catch (IOException e) {
-                    if (volumes.isIntact()) {
+                    if (view.get().isIntact()) {
                         throw e;
                     }
                     monitor.say(

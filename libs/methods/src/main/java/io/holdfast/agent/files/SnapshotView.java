@@ -98,6 +98,15 @@ final class SnapshotView implements AutoCloseable {
         check.requireIntact();
     }
 
+    boolean isIntact() {
+        try {
+            requireIntact();
+            return true;
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
     /** The path by which a reader opens the source. */
     byte[] pathOf(Path source) {
         return jointsByPath.get(ByteBuffer.wrap(ROOT_PATH)) instanceof Held held

@@ -60,6 +60,17 @@ final class TestJobs {
     BackupJob.Result backupWith(
             JobMonitor with, Path source, boolean incremental, BackupJob.Hook hook)
             throws Exception {
+        return new BackupJob(
+                        backupSpec(source, incremental),
+                        keys,
+                        storage.begin(client),
+                        with,
+                        clock,
+                        hook)
+                .run();
+    }
+
+    BackupJob.Spec backupSpec(Path source, boolean incremental) {
         CatalogRecord record =
                 new CatalogRecord(
                         piece,
@@ -74,26 +85,19 @@ final class TestJobs {
                         0,
                         "main",
                         Map.of());
-        return new BackupJob(
-                        new BackupJob.Spec(
-                                UUID.randomUUID(),
-                                epoch,
-                                record,
-                                source.toString().getBytes(StandardCharsets.UTF_8),
-                                incremental,
-                                chunking,
-                                sources,
-                                rules,
-                                mounted,
-                                cache,
-                                3,
-                                PieceWriter.Beside.NOTHING),
-                        keys,
-                        storage.begin(client),
-                        with,
-                        clock,
-                        hook)
-                .run();
+        return new BackupJob.Spec(
+                UUID.randomUUID(),
+                epoch,
+                record,
+                source.toString().getBytes(StandardCharsets.UTF_8),
+                incremental,
+                chunking,
+                sources,
+                rules,
+                mounted,
+                cache,
+                3,
+                PieceWriter.Beside.NOTHING);
     }
 
     RestoreJob.Result restore(ChunkId header, Path target, boolean overwrite) throws Exception {
