@@ -9,11 +9,11 @@
   <h1>${model.title()}</h1>
   @template.kit.error(model.error())
   <div id="timeline" data-live="${run.state().hasEnded() ? 0 : 1}">
-    <p class="space" role="status">@template.kit.badge(PlanRunPage.tone(run.state()), PlanRunPage.words(run.state()))
+    <p class="space gap" role="status">@template.kit.badge(PlanRunPage.tone(run.state()), PlanRunPage.words(run.state()))
       Started @template.kit.time(visit, run.started()) by ${run.by()}.@if(run.state() == PlanRun.State.RUNNING) It continues if you leave this page.@endif</p>
-    @if(run.state().hasEnded() && run.changesClients())<div class="row space">@template.actions.undo(visit, run.id())</div>@endif
+    @if(run.state().hasEnded() && run.changesClients())<div class="row space gap2">@template.actions.undo(visit, run.id())</div>@endif
     @if(!run.state().hasEnded() && visit.rights().maySomewhere(Permission.RESTORE))
-      <form class="row space" method="post" action="${path}">@template.kit.csrf(visit)
+      <form class="row space gap2" method="post" action="${path}">@template.kit.csrf(visit)
         @if(run.state() == PlanRun.State.STOPPED)
           <button class="btn primary" name="action" value="RETRY">Retry what has failed</button>
           !{var losses = PlanRunPage.lossesOfSkip(run);}

@@ -1,3 +1,4 @@
+@import io.holdfast.node.console.CommandRunner
 @import io.holdfast.node.api.PlanApi
 @import io.holdfast.node.console.*
 @import io.holdfast.node.console.dr.PlanRunKind
@@ -13,6 +14,6 @@
       <select id="kind" name="kind">@for(var kind : kinds)<option value="${kind.word()}" selected="${kind.word().equals(visit.field("kind"))}">${kind.label(sites.isDrActive())}</option>@endfor</select></div>
   @else<input type="hidden" name="kind" value="run">@endif
   <p><label><input type="checkbox" name="trusted" value="1" checked="${!visit.field("trusted").isEmpty()}"> Trust its dumps and guests, even if the plan does not</label></p>
-  <p>Its sources are replaced by their backups, except on machines that are in service. Files that the backups lack are removed.</p>
+  <p>Its sources are replaced by their backups, except on machines that are in service. Files that the backups lack are removed.@if(CommandRunner.canRun(visit, "plan run")) <a href="/do/plan/run?back=/plans">Take earlier backups, or the last clean ones …</a>@endif</p>
   @template.dr.confirm(visit, sites.view().name(), "Run the plan", "holdfast plan run PLAN")
 </form>

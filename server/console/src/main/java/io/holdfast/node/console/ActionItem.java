@@ -142,7 +142,11 @@ public record ActionItem(String text, String button, String page) {
             case "certificate" -> isOfClient ? command : to("See the certificates", "/keys");
             case "portal-ends" -> to("See the portals", "/do/portal/list");
             case "plan-stopped", "plan-test" ->
-                    to("See the run", "/plans/runs/" + PageLinks.urlEncode(lastWord(need.next())));
+                    need.next().startsWith("holdfast plan runs ")
+                            ? to(
+                                    "See the run",
+                                    "/plans/runs/" + PageLinks.urlEncode(lastWord(need.next())))
+                            : to("See the plans", "/plans");
             case "approval" -> to("Decide", "/approvals/" + PageLinks.urlEncode(name));
             default -> Optional.empty();
         };

@@ -3,6 +3,7 @@ package io.holdfast.node.console;
 import io.holdfast.node.cli.forms.CommandFormSpec;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Rights;
+import java.util.ArrayList;
 import java.util.List;
 
 /** The pages of the console, as its menu lists them. */
@@ -44,9 +45,18 @@ public final class ConsoleMenu {
 
     private ConsoleMenu() {}
 
-    /** Returns the entries of the pages that these rights allow. */
+    /** Returns the entries of the pages that these rights allow. A section's heading moves to its first such entry. */
     public static List<Item> itemsFor(Rights rights) {
-        return ITEMS.stream().filter(item -> mayOpen(rights, item.path())).toList();
+        List<Item> items = new ArrayList<>();
+        String heading = "";
+        for (Item item : ITEMS) {
+            heading = item.heading().isEmpty() ? heading : item.heading();
+            if (mayOpen(rights, item.path())) {
+                items.add(new Item(heading, item.path(), item.icon(), item.name()));
+                heading = "";
+            }
+        }
+        return items;
     }
 
     /** Whether a link leads these rights to a page, rather than to a refusal. */

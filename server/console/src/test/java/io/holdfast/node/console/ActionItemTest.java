@@ -79,6 +79,7 @@ class ActionItemTest {
                     alert-fails      | alert ops at node l1  | holdfast alert test ops                        | /alerts/channel?alert=ops
                     unreachable      | catalog h:1           | holdfast catalog list                          | /catalogs
                     plan-test        | plan shop             | holdfast plan runs 7                           | /plans/runs/7
+                    plan-test        | plan shop             | holdfast status                                | /plans
                     """)
     void aProblemLeadsToWhereItIsMended(String kind, String subject, String next, String page) {
         assertThat(ActionItem.of(new Need(kind, subject, "", next)).page()).isEqualTo(page);

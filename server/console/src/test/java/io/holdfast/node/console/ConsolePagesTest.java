@@ -160,7 +160,8 @@ class ConsolePagesTest extends HostedConsole {
                 List.of(new StatusView.Need("disk", "node l1", "It fills", "holdfast status"));
         for (String path : List.of("/", "/alerts")) {
             assertThat(get("viewer:group=standard", path).body())
-                    .contains("It fills", "href=\"/clients\"")
+                    .contains(
+                            "It fills", "<h2>Recover</h2>", "<h2>Set up</h2>", "href=\"/clients\"")
                     .doesNotContainPattern(
                             "href=\"/(start|replication|storage|catalogs|restore|audit|access)\"");
         }
@@ -356,6 +357,7 @@ class ConsolePagesTest extends HostedConsole {
                 .contains(
                         "Move it home to local",
                         "Move it to DR",
+                        "/do/plan/run?",
                         "/plans?plan=shop&kind=home",
                         "1 client in 2 steps: database, then web")
                 .containsOnlyOnce("left it at DR")
