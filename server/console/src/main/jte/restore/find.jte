@@ -16,6 +16,7 @@
     <form action="/restore" class="row bottom">
       <div class="search wide">@template.kit.i("search")<input type="search" name="q" value="${model.pattern()}" maxlength="300" aria-label="Name of a file or folder" placeholder="Name of a file or folder" aria-describedby="how" autofocus="${found == null || found.hits().isEmpty()}"></div>
       @template.restore.client("Only in client", "client", model.client(), model.clients().suggestedNames())
+      <label><input type="checkbox" name="all-owners" value="true" checked="${model.allOwners()}" aria-describedby="how"> All owners</label>
       <button class="btn primary">Find</button>
     </form>
     <p class="note space" id="how">A part of a name, or *.xlsx. Each client searched learns what you look for.</p>

@@ -81,7 +81,7 @@ final class ClientFleet implements AutoCloseable {
             throws IOException {
         StringBuilder table =
                 new StringBuilder(
-                        "name,address,dr-address,source,owner,critical,group,bandwidth\n");
+                        "name,address,dr-address,source,owner,critical,group,bandwidth,domain-key\n");
         for (int n = 0; n < size; n++) {
             String host = network(n) + "." + (n % together() + 1) + ":3456";
             table.append(
@@ -94,7 +94,8 @@ final class ClientFleet implements AutoCloseable {
                                     "owner" + owner(n),
                                     Boolean.toString(group.apply(n).equals(CRITICAL)),
                                     group.apply(n),
-                                    bandwidth.apply(n)))
+                                    bandwidth.apply(n),
+                                    "main-key"))
                     .append('\n');
         }
         return Files.writeString(folder.resolve("hosts.csv"), table);

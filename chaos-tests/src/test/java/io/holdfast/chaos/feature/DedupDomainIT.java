@@ -125,6 +125,70 @@ class DedupDomainIT {
         }
     }
 
+    @Test
+    void anotherOwnersClientSharesNoDomainAndSeesNoPattern() throws Exception {
+        try (SmallCluster started = new SmallCluster()) {
+            cluster = started;
+            String passphrase = cluster.passphrase.toString();
+            cluster.backup();
+
+            assertThat(
+                            cluster.holdfast
+                                    .execute(
+                                            "client",
+                                            "add",
+                                            "pay",
+                                            "--source",
+                                            "/srv",
+                                            "--owner",
+                                            "finance")
+                                    .err())
+                    .contains("owner-finance", "--passphrase-file", "--domain-key main-key");
+            addTwin("pay", 23, "--owner", "finance", "--passphrase-file", passphrase);
+            assertThat(sent("pay")).isGreaterThan(WHOLE);
+
+            Path table =
+                    Files.writeString(
+                            cluster.folder.resolve("hosts.csv"),
+                            "name,owner,domain-key\ntax,finance,\nshop,sales,\nwiki,legal,main-key\n");
+            cluster.says(
+                    0,
+                    "client",
+                    "add",
+                    "--from",
+                    table.toString(),
+                    "--source",
+                    "/srv",
+                    "--passphrase-file",
+                    passphrase);
+            Path file =
+                    Files.writeString(
+                            cluster.folder.resolve("more.yaml"),
+                            "clients:\n  crm:\n    source: /srv\n    owner: sales\n");
+            cluster.says(0, "apply", "-f", file.toString());
+            assertThat(cluster.says(0, "apply", "-f", file.toString()))
+                    .contains("Nothing to change");
+            for (String has :
+                    List.of(
+                            "tax owner-finance",
+                            "shop owner-sales",
+                            "crm owner-sales",
+                            "wiki main-key")) {
+                assertThat(cluster.says(0, "client", "show", has.split(" ", 2)[0]))
+                        .containsPattern("domainKey +" + has.split(" ", 2)[1]);
+            }
+
+            assertThat(cluster.says(6, "find", "file 7"))
+                    .contains(CRIT + ":/", "--all-owners")
+                    .doesNotContain("pay:/");
+            assertThat(cluster.says(0, "find", "file 7", "--owner", "finance"))
+                    .contains("pay:/")
+                    .doesNotContain(CRIT + ":/");
+            assertThat(cluster.says(0, "find", "file 7", "--all-owners"))
+                    .contains(CRIT + ":/", "pay:/");
+        }
+    }
+
     /** Adds a client with the same files as the cluster's first one. */
     private void addTwin(String name, int host, String... more) throws Exception {
         List<String> options = new ArrayList<>(List.of("--address", cluster.local(host) + ":3456"));

@@ -536,7 +536,7 @@ class CommandTest {
                 file,
                 r.out()
                         + "clients:\n  db1:\n    address: 10.1.0.1:3456\n    source: /srv\n"
-                        + "    owner: it\n    group: standard\n");
+                        + "    owner: it\n    domainKey: main-key\n    group: standard\n");
         r = asked("apply", "-f", file.toString(), "--dry-run");
         assertThat(r.out())
                 .contains("+ client db1: address 10.1.0.1:3456", "1 added", "Nothing was changed");

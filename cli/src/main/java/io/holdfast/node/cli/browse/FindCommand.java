@@ -17,6 +17,7 @@ import io.holdfast.node.cli.support.TimeOptions;
 import io.holdfast.reader.ManifestSearch;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -30,8 +31,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "find",
         description = {
-            "Find files by name in all backups of all clients.",
-            "Each client's agent searches, and so learns the pattern; with --no-agent or --store, this command does. Exit code 0: found. 1: there is none. 6: not everything was searched."
+            "Find files by name in all backups.",
+            "Each client's agent searches, and so learns the pattern; other owners' agents are asked only if you say so. With --no-agent or --store, this command searches. Exit code 0: found. 1: there is none. 6: not everything was searched."
         },
         footer = {
             "",
@@ -53,6 +54,17 @@ public final class FindCommand extends ApiCommand {
             paramLabel = "CLIENT",
             description = "Search only this client. Default: all that you may restore.")
     private @Nullable String client;
+
+    @Option(
+            names = "--owner",
+            paramLabel = "OWNER",
+            description = "Search only this owner's clients, through their agents.")
+    private @Nullable String owner;
+
+    @Option(
+            names = "--all-owners",
+            description = "Ask the agents of all owners, each of which learns the pattern.")
+    private boolean allOwners;
 
     @Option(
             names = "--at",
@@ -90,6 +102,11 @@ public final class FindCommand extends ApiCommand {
                     "--limit is " + limit + ".",
                     "Give 1 to " + FileNameSearchPattern.MAX_PATHS + ".");
         }
+        if (owner != null) {
+            throw CliException.usage(
+                    "--owner chooses agents, and this search uses none.",
+                    "Omit it, or use --client.");
+        }
         ManifestSearch search = new ManifestSearch(new FileNameSearchPattern(pattern));
         try (BackupReader backups = readOptions.local.open(options, output);
                 CommandOutput.Progress progress = output.progress()) {
@@ -120,11 +137,12 @@ public final class FindCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
         FindApi.Search search =
                 new FindApi.Search(
-                        pattern,
-                        false,
-                        client,
-                        at == null ? null : TimeOptions.latestBackupMicros(at),
-                        limit);
+                                pattern,
+                                false,
+                                client,
+                                at == null ? null : TimeOptions.latestBackupMicros(at),
+                                limit)
+                        .of(owner, allOwners);
         long began = System.nanoTime();
         long end = began + TimeUnit.SECONDS.toNanos(indexWaitSeconds);
         FoundView found = cluster.read(api -> api.find(search));
@@ -173,7 +191,14 @@ public final class FindCommand extends ApiCommand {
                                 : ".\n");
         if (!found.gaps().isEmpty()) {
             text.append("Not everything was searched:\n");
-            found.gaps().forEach(gap -> text.append("  ").append(formatGap(gap)).append('\n'));
+            found.gaps().stream()
+                    .collect(
+                            Collectors.groupingBy(
+                                    FoundView.Gap::message,
+                                    LinkedHashMap::new,
+                                    Collectors.mapping(
+                                            FoundView.Gap::client, Collectors.joining(", "))))
+                    .forEach((why, clients) -> text.append("  %s: %s.\n".formatted(clients, why)));
         }
         return text.toString();
     }

@@ -103,7 +103,7 @@ public final class ClientCommand {
                 names = "--passphrase-file",
                 paramLabel = "FILE",
                 description =
-                        "First line: the passphrase that opens the data key. Needed for a private dedup domain, and where this"
+                        "First line: the passphrase that opens the data key. Needed for a new dedup domain, and where this"
                                 + " operator lacks the key.")
         private @Nullable Path passphraseFile;
 
@@ -214,7 +214,7 @@ public final class ClientCommand {
                             .toResource());
         }
 
-        /** Builds a new client and its keys from the command's options. Saves nothing yet, except a private dedup domain's key. */
+        /** Builds a new client and its keys from the command's options. Saves nothing yet, except a new dedup domain's key. */
         static ClientWithKeys prepareClient(
                 ClusterClient cluster,
                 CommandSpec spec,
@@ -250,12 +250,22 @@ public final class ClientCommand {
             if (isPrivate) {
                 domains.createPrivateKey(name);
             }
-            Resource key = domains.requireKey(client.domainKey());
-            UUID id = JobCommandSupport.newId();
-            Resource resource = client.toResource(id);
+            boolean isChosen =
+                    isPrivate
+                            || ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT)
+                                    .containsKey(DedupDomainAssigner.DOMAIN_KEY_FIELD);
+            ResourceView view =
+                    domains.withOwnersDomains(
+                                    List.of(
+                                            ResourceView.of(
+                                                    client.toResource(JobCommandSupport.newId()),
+                                                    0)),
+                                    isChosen ? Set.of(name) : Set.of())
+                            .getFirst();
+            Resource resource = view.toResource();
+            Resource key = domains.requireKey(ClientResource.of(resource).domainKey());
             return new ClientWithKeys(
-                    ResourceView.of(resource, 0),
-                    AgentEnroller.createInitialKeys(cluster, resource, key, passphraseFile));
+                    view, AgentEnroller.createInitialKeys(cluster, resource, key, passphraseFile));
         }
 
         @Override

@@ -11,6 +11,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.enrolment.AgentEnroller;
+import io.holdfast.node.cli.enrolment.DedupDomainAssigner;
 import io.holdfast.node.cli.enrolment.InvitationIssuer;
 import io.holdfast.node.cli.enrolment.InviteExpiryOption;
 import io.holdfast.node.cli.enrolment.JoinShellSnippet;
@@ -143,6 +144,18 @@ final class ClientImport {
                                     CliFormat.count(result.existing().size())));
             return ExitCode.DONE;
         }
+        clients =
+                new DedupDomainAssigner(cluster, options.passphraseFile())
+                        .withOwnersDomains(
+                                clients,
+                                rows.stream()
+                                        .filter(row ->
+                                                fieldsWithDefaults(row)
+                                                        .containsKey(
+                                                                DedupDomainAssigner
+                                                                        .DOMAIN_KEY_FIELD))
+                                        .map(ResourceYamlFile.Entry::name)
+                                        .collect(Collectors.toSet()));
         NewClientKeys keys = new NewClientKeys(cluster, clients, options.passphraseFile());
         boolean invites =
                 options.invite()

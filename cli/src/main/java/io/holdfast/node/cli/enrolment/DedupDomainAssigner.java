@@ -9,6 +9,7 @@ import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.DomainKeySupport;
 import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.node.cli.support.RevokeSupport;
+import io.holdfast.node.cli.support.Terminal;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DedupDomainMoveFields;
@@ -16,6 +17,7 @@ import io.holdfast.node.init.DomainEnrolmentKey;
 import io.holdfast.node.init.DomainKeyOpener;
 import io.holdfast.node.init.RetiredDomainKeys;
 import io.holdfast.node.resourcefile.ApplyPlan;
+import io.holdfast.node.resourcefile.ClientDefaults;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
@@ -28,10 +30,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.PublicKey;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -111,16 +116,8 @@ public final class DedupDomainAssigner {
                         .findFirst();
         if (existing.isEmpty()) {
             requireAdministrator("create a dedup domain");
-            try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
-                DomainKeyOpener keys = DomainKeySupport.opener(cluster, passphrase.chars());
-                var _ =
-                        DomainKeySupport.unlock(
-                                DomainKeyResource.of(
-                                        requireKey(ClusterFolderCreator.DEFAULT_DOMAIN_KEY)),
-                                keys);
-                var _ = DomainKeySupport.createKey(cluster, name, keys);
-                return;
-            }
+            createKeys(List.of(name));
+            return;
         }
         UUID domain = DomainKeyResource.of(existing.get()).domain();
         for (Resource other : fetchResources(Resource.Type.CLIENT)) {
@@ -135,9 +132,83 @@ public final class DedupDomainAssigner {
         }
     }
 
+    /**
+     * Puts each new client of a data owner into that owner's dedup domain, and creates the missing keys. The caller's own clients
+     * and those of operators stay together.
+     *
+     * @param chosen the names of the clients for which the user has chosen a domain
+     */
+    public List<ResourceView> withOwnersDomains(List<ResourceView> added, Set<String> chosen)
+            throws IOException {
+        Set<String> owners = new TreeSet<>();
+        added.stream()
+                .filter(client -> !chosen.contains(client.name()))
+                .forEach(client -> owners.add(ownerOf(client)));
+        owners.remove(cluster.context().operator());
+        if (owners.isEmpty()) {
+            return added;
+        }
+        fetchResources(Resource.Type.OPERATOR).forEach(operator -> owners.remove(operator.name()));
+        Set<String> missing = new TreeSet<>();
+        owners.forEach(owner -> missing.add(ClientDefaults.keyOfOwner(owner)));
+        fetchResources(Resource.Type.DOMAIN_KEY).forEach(key -> missing.remove(key.name()));
+        if (!missing.isEmpty()) {
+            requireMayCreate(missing);
+            createKeys(missing);
+        }
+        return added.stream()
+                .map(client ->
+                        !chosen.contains(client.name()) && owners.contains(ownerOf(client))
+                                ? client.with(
+                                        DOMAIN_KEY_FIELD,
+                                        ClientDefaults.keyOfOwner(ownerOf(client)))
+                                : client)
+                .toList();
+    }
+
+    private static String ownerOf(ResourceView client) {
+        return ClientResource.of(client.toResource()).owner();
+    }
+
+    private void requireMayCreate(Set<String> keys) {
+        if (isAdministrator() && (passphraseFile != null || Terminal.find().isPresent())) {
+            return;
+        }
+        String first = keys.iterator().next();
+        throw CliException.refused(
+                "Another owner's clients get a dedup domain of their own, and creating its key (%s%s) needs an administrator and the passphrase. Nothing was changed."
+                        .formatted(
+                                first,
+                                keys.size() > 1 ? ", and " + (keys.size() - 1) + " more" : ""),
+                "%s. Or let them confirm guesses about other clients' data, and the reverse: --domain-key %s (in a file, domainKey)."
+                        .formatted(
+                                isAdministrator()
+                                        ? "Add --passphrase-file FILE"
+                                        : "Ask one to add the client",
+                                ClusterFolderCreator.DEFAULT_DOMAIN_KEY));
+    }
+
+    private void createKeys(Collection<String> names) throws IOException {
+        try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
+            DomainKeyOpener keys = DomainKeySupport.opener(cluster, passphrase.chars());
+            var _ =
+                    DomainKeySupport.unlock(
+                            DomainKeyResource.of(
+                                    requireKey(ClusterFolderCreator.DEFAULT_DOMAIN_KEY)),
+                            keys);
+            for (String name : names) {
+                var _ = DomainKeySupport.createKey(cluster, name, keys);
+            }
+        }
+    }
+
+    private boolean isAdministrator() {
+        return CertifiedRights.ofOrNone(cluster.identity().chain().getFirst())
+                .may(Permission.ADMINISTER);
+    }
+
     private void requireAdministrator(String action) {
-        if (!CertifiedRights.ofOrNone(cluster.identity().chain().getFirst())
-                .may(Permission.ADMINISTER)) {
+        if (!isAdministrator()) {
             throw CliException.refused(
                     "Only an administrator may " + action + "; nothing was changed.",
                     "Ask one to run this command.");

@@ -198,7 +198,7 @@ public final class ApplyCommand extends ApiCommand {
             changes.add(domains.withMove(change, unprotected));
         }
         plan = new ApplyPlan(changes, plan.others());
-        Saved<?> saved = applyPlan(cluster, plan, output);
+        Saved<?> saved = applyPlan(cluster, plan, parsed, output);
         output.printSaved(
                 saved.with(shown(plan, impact.forecast())),
                 formatTotals(plan, "Done: ") + "\n" + nextSteps(plan, folders));
@@ -211,7 +211,8 @@ public final class ApplyCommand extends ApiCommand {
      * Applies the plan in three steps. First come resources that others may refer to, and client removals, which free
      * addresses; then new clients with their agents; then the other removals.
      */
-    private Saved<?> applyPlan(ClusterClient cluster, ApplyPlan plan, CommandOutput output)
+    private Saved<?> applyPlan(
+            ClusterClient cluster, ApplyPlan plan, ResourceYamlFile parsed, CommandOutput output)
             throws IOException {
         List<Change> clients =
                 plan.changesOf(Verb.ADD).stream()
@@ -223,7 +224,19 @@ public final class ApplyCommand extends ApiCommand {
                         .map(Change::resource)
                         .toList();
         List<ResourceView> added =
-                clients.stream().map(c -> ResourceView.of(c.resource().toResource(), 0)).toList();
+                new DedupDomainAssigner(cluster, passphraseFile)
+                        .withOwnersDomains(
+                                clients.stream()
+                                        .map(c -> ResourceView.of(c.resource().toResource(), 0))
+                                        .toList(),
+                                parsed.entries().stream()
+                                        .filter(entry ->
+                                                entry.values()
+                                                        .containsKey(
+                                                                DedupDomainAssigner
+                                                                        .DOMAIN_KEY_FIELD))
+                                        .map(ResourceYamlFile.Entry::name)
+                                        .collect(Collectors.toSet()));
         NewClientKeys keys = new NewClientKeys(cluster, added, passphraseFile);
         List<java.util.UUID> first = removedIds(plan, true);
         List<Saved<?>> saved = new ArrayList<>();

@@ -88,7 +88,7 @@ public final class FileSearchService implements FindApi {
         StateQueries queries = stateStore.queries();
         Rights rights =
                 search.scope() == null ? Rights.ADMINISTRATOR : Rights.parse(search.scope());
-        List<Client> clients =
+        List<Client> allowed =
                 (search.client() == null
                                 ? queries.clients()
                                 : List.of(queries.client(search.client())))
@@ -103,6 +103,14 @@ public final class FileSearchService implements FindApi {
                                                         .orElseThrow()
                                                         .resource()))
                                 .toList();
+        SearchAudience audience = SearchAudience.of(queries.state(), allowed, search);
+        for (Client client : audience.withheld()) {
+            results.addGap(
+                    client.name(),
+                    Cause.LEFT_OUT,
+                    "Not asked, since an agent of another owner would see the pattern. Name the client or its owner, or search all owners (--all-owners)");
+        }
+        List<Client> clients = audience.asked();
         Duration timeout = clients.size() == 1 ? SINGLE_AGENT_TIMEOUT : AGENT_TIMEOUT;
         long end = System.nanoTime() + SEARCH_TIMEOUT.toNanos();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -25,6 +25,11 @@ public final class ClientDefaults {
         return all;
     }
 
+    /** Names the key of the dedup domain that a data owner's clients get by default. */
+    public static String keyOfOwner(String owner) {
+        return "owner-" + owner;
+    }
+
     /** Whether a file must have the field. */
     static boolean isRequired(EditableResourceType kind, ResourceField field) {
         return field.required()

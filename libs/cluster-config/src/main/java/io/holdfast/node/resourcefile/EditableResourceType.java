@@ -195,7 +195,7 @@ public enum EditableResourceType {
                             Resource.Type.DOMAIN_KEY,
                             "Its dedup domain: data that clients of one key have in common is stored once. After a change, its next backup is sent in full. Default: "
                                     + ClusterFolderCreator.DEFAULT_DOMAIN_KEY
-                                    + ".")
+                                    + ", or owner-NAME if it is added for an owner other than you or an operator.")
                     .asOptional(),
             optional(
                     "exclude",

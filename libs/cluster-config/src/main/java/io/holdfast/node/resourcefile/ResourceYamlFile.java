@@ -138,25 +138,32 @@ public record ResourceYamlFile(List<Entry> entries) {
 
     /**
      * Returns the file with the {@link ClientDefaults}. An existing client keeps its owner, so that the result does not depend on
-     * who applies the file.
+     * who applies the file, and the dedup domain that it got for that owner.
      *
      * @param operator the owner of new clients
      */
     public ResourceYamlFile withClientDefaults(List<ResourceView> current, String operator) {
-        Map<String, String> owners = new HashMap<>();
+        Map<String, ClientResource> known = new HashMap<>();
         current.stream()
                 .filter(view -> view.type().equals(Resource.Type.CLIENT.word()))
-                .forEach(client ->
-                        owners.put(client.name(), ClientResource.of(client.toResource()).owner()));
+                .forEach(
+                        client -> known.put(client.name(), ClientResource.of(client.toResource())));
         List<Entry> filled = new ArrayList<>();
         for (Entry entry : entries) {
-            Map<String, String> values =
-                    entry.kind() == EditableResourceType.CLIENT
-                            ? ClientDefaults.addTo(
-                                    entry.values(),
-                                    entry.name(),
-                                    owners.getOrDefault(entry.name(), operator))
-                            : entry.values();
+            Map<String, String> values = entry.values();
+            if (entry.kind() == EditableResourceType.CLIENT) {
+                ClientResource old = known.get(entry.name());
+                values =
+                        ClientDefaults.addTo(
+                                values, entry.name(), old == null ? operator : old.owner());
+                if (old != null
+                        && old.domainKey()
+                                .equals(
+                                        ClientDefaults.keyOfOwner(
+                                                values.getOrDefault("owner", "")))) {
+                    values.putIfAbsent("domainKey", old.domainKey());
+                }
+            }
             filled.add(
                     new Entry(entry.kind(), entry.name(), values, entry.comment(), entry.line()));
         }

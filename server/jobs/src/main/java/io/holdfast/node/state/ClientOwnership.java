@@ -103,6 +103,13 @@ public final class ClientOwnership {
                 .map(VersionedResource::resource);
     }
 
+    /** Whether an owner's name is that of an operator or a console user, as it is for a client that was added without an owner. */
+    public static boolean isStaff(ClusterState state, String owner) {
+        return state.resource(Resource.Type.OPERATOR, owner).isPresent()
+                || (state.resource(Resource.Type.ACCOUNT, owner).isPresent()
+                        && ownerAccount(state, owner).isEmpty());
+    }
+
     /** Returns an owner's people who have a portal account. */
     public static List<String> portalUsers(ClusterState state, OwnerResource owner) {
         return owner.people().stream()

@@ -32,9 +32,15 @@ class FilesController {
             @QueryValue @Nullable String client,
             @QueryValue @Nullable Long at,
             @QueryValue(defaultValue = "50") int limit,
-            @QueryValue @Nullable String scope) {
+            @QueryValue @Nullable String scope,
+            @QueryValue @Nullable String owner,
+            @QueryValue(defaultValue = "false") boolean allOwners) {
         return ControllerSupport.asCaller(
                 request,
-                () -> api.find(new FindApi.Search(pattern, exact, client, at, limit, scope)));
+                () ->
+                        api.find(
+                                new FindApi.Search(
+                                        pattern, exact, client, at, limit, scope, owner,
+                                        allOwners)));
     }
 }

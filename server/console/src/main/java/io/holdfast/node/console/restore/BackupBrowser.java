@@ -26,18 +26,20 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
     RestoreSearchPage search() {
         String pattern = request.field("q").strip();
         String client = request.field("client").strip();
+        boolean allOwners = !request.field("all-owners").isEmpty();
         if (pattern.isEmpty()) {
-            return new RestoreSearchPage(clients, pattern, client, null, null);
+            return new RestoreSearchPage(clients, pattern, client, allOwners, null, null);
         }
         try {
             String only = client.isEmpty() ? null : client;
             var search =
                     new FindApi.Search(
-                            pattern, false, only, null, RestoreJobPageModel.ROWS_PER_PAGE);
+                                    pattern, false, only, null, RestoreJobPageModel.ROWS_PER_PAGE)
+                            .of(null, allOwners);
             return new RestoreSearchPage(
-                    clients, pattern, client, request.api().find(search), null);
+                    clients, pattern, client, allOwners, request.api().find(search), null);
         } catch (ApiException e) {
-            return new RestoreSearchPage(clients, pattern, client, null, e);
+            return new RestoreSearchPage(clients, pattern, client, allOwners, null, e);
         }
     }
 

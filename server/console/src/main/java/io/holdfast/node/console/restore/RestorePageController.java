@@ -59,7 +59,8 @@ class RestorePageController {
         } catch (ApiException e) {
             return request.render(
                     "restore/find",
-                    new RestoreSearchPage(browser.clients(), "", request.field("client"), null, e));
+                    new RestoreSearchPage(
+                            browser.clients(), "", request.field("client"), false, null, e));
         }
     }
 

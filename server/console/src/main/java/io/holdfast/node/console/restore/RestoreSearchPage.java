@@ -21,6 +21,7 @@ public record RestoreSearchPage(
         RestorableClients clients,
         String pattern,
         String client,
+        boolean allOwners,
         @Nullable FoundView results,
         @Nullable ApiException error) {
 
@@ -48,6 +49,9 @@ public record RestoreSearchPage(
         List<String> words =
                 new ArrayList<>(
                         client.isEmpty() ? List.of("find") : List.of("find", "--client", client));
+        if (allOwners) {
+            words.add("--all-owners");
+        }
         words.addAll(pattern.startsWith("-") ? List.of("--", pattern) : List.of(pattern));
         return PageLinks.command(words.toArray(String[]::new));
     }

@@ -148,7 +148,7 @@ class RestoreStepsTest {
                         0,
                         List.of(new FoundView.Gap("hr", FoundView.Cause.SILENT, "away")));
 
-        assertThat(new RestoreSearchPage(NONE, "x", "", silent, null).title())
+        assertThat(new RestoreSearchPage(NONE, "x", "", false, silent, null).title())
                 .isEqualTo("Nothing called x in what could be searched");
     }
 
