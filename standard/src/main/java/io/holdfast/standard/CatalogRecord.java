@@ -1,5 +1,6 @@
 package io.holdfast.standard;
 
+import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -109,5 +110,18 @@ public record CatalogRecord(
         return dataPiece.equals(other.dataPiece)
                 && optional.getOrDefault(SOURCES, "")
                         .equals(other.optional.getOrDefault(SOURCES, ""));
+    }
+
+    /**
+     * Returns the piece's retention lock; zero for none.
+     *
+     * @throws FormatException if it is malformed
+     */
+    public Duration lock() {
+        String logLock = optional.get(WalSource.LOCK);
+        return PolicyResource.lock(
+                logLock != null && WalSource.isLockable(this)
+                        ? Map.of(PolicyResource.LOCK, logLock)
+                        : optional);
     }
 }

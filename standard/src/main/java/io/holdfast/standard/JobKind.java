@@ -45,9 +45,9 @@ public enum JobKind {
         return this == BACKUP;
     }
 
-    /** Whether stores enforce the policy's retention lock. Log backups have {@link WalSource#LOCK}. */
+    /** Whether its backups get the policy's retention lock. */
     public boolean isLockable() {
-        return this == BACKUP || this == IMPORT;
+        return this == BACKUP || this == LOG || this == IMPORT;
     }
 
     /** Whether the job counts towards its client's limit of concurrent jobs. */

@@ -21,8 +21,13 @@ public final class WalSource {
     /** The level of WAL shipping jobs, and the suffix of their backups' type. */
     public static final String LEVEL = "log";
 
-    /** The field with the policy's lock. Only the leader enforces it, since a store would keep every state between two backups. */
+    /** The field with the policy's lock, which holds for the pieces that {@link #isLockable} names. */
     public static final String LOCK = "logLock";
+
+    private static final long LOCKED_CHECKPOINT_PERIOD_SECONDS = 300;
+
+    /** Longer than the time between two checkpoints. */
+    private static final long LOCKED_CHECKPOINT_WINDOW_SECONDS = 10;
 
     /** The optional field of a piece that holds its {@link Coverage}. */
     public static final String COVERS = "covers";
@@ -67,6 +72,17 @@ public final class WalSource {
         public boolean has(Instant moment) {
             return !moment.isBefore(from) && !moment.isAfter(until);
         }
+    }
+
+    /**
+     * Whether {@link #LOCK} holds for a piece: for a job's backup, and for a checkpoint every five minutes, in case the job never
+     * ends. Locking all would keep 20,000 pieces a day. A backup's location names its own id, and a checkpoint's does not.
+     */
+    static boolean isLockable(CatalogRecord piece) {
+        return piece.location().contains("piece:" + piece.piece())
+                || coveredUntil(piece.optional()).getEpochSecond()
+                                % LOCKED_CHECKPOINT_PERIOD_SECONDS
+                        < LOCKED_CHECKPOINT_WINDOW_SECONDS;
     }
 
     /** Whether a source is a PostgreSQL server. */

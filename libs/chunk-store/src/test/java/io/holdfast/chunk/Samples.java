@@ -2,6 +2,8 @@ package io.holdfast.chunk;
 
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
+import io.holdfast.standard.WalSource;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
@@ -165,6 +167,30 @@ public final class Samples {
                 other.keyEpoch(),
                 other.recovery(),
                 other.rootKey());
+    }
+
+    /** Turns a piece into shipped WAL with a lock of 30 days: a job's backup, or a checkpoint that reaches to a second since 1970. */
+    public static List<byte[]> asLockedWal(List<byte[]> piece, boolean isBackup, long untilSeconds)
+            throws IOException {
+        List<byte[]> frames = new ArrayList<>(piece);
+        PieceHeader header = PieceHeader.parse(frames.removeLast());
+        CatalogRecord old = header.record();
+        CatalogRecord wal =
+                new CatalogRecord(
+                        old.piece(),
+                        old.client(),
+                        old.clientName(),
+                        "pgwal://main",
+                        "pgwal/log",
+                        old.owner(),
+                        "s1:1?WRITE:piece:%s?/x".formatted(isBackup ? old.piece() : new UUID(1, 1)),
+                        old.backupTimeMicros(),
+                        old.expiryMicros(),
+                        old.sizeBytes(),
+                        old.originCatalog(),
+                        Map.of(WalSource.LOCK, "P30D", WalSource.COVERS, "0-" + untilSeconds));
+        frames.add(like(header, wal, false).frame());
+        return frames;
     }
 
     /** The frames of a small piece: chunks, two levels of nodes, and last the PIECE. */

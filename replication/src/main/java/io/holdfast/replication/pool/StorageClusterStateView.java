@@ -151,7 +151,7 @@ public interface StorageClusterStateView {
         public static boolean isLocked(CatalogRecord piece, Instant now) {
             Duration lock;
             try {
-                lock = PolicyResource.lock(piece.optional());
+                lock = piece.lock();
             } catch (FormatException e) {
                 lock = PolicyResource.MAX_LOCK;
             }

@@ -145,7 +145,7 @@ final class FolderGcExecutor {
      */
     static Duration lockDuration(PieceHeader piece) {
         try {
-            return PolicyResource.lock(piece.record().optional());
+            return piece.record().lock();
         } catch (FormatException e) {
             return PolicyResource.MAX_LOCK;
         }

@@ -462,6 +462,27 @@ class BucketSettingsFileTest {
         }
     }
 
+    @Test
+    void lockedWalOutlivesAThief() throws Exception {
+        put(first);
+        flush();
+        List<byte[]> wal = Samples.asLockedWal(first, true, 3_100);
+        put(wal);
+        flush();
+        ahead = ahead.plusDays(29);
+        Instant beforeTheft = clock.instant();
+        ahead = ahead.plusMinutes(1);
+        for (Item item : bucket.items("")) {
+            bucket.delete(item.key(), item.version());
+        }
+
+        Path other = temp.resolve("other");
+        var _ = BucketRecovery.fetchInto(other, settings, beforeTheft, opener);
+        try (FolderChunkStore again = open(other)) {
+            assertWhole(again, wal);
+        }
+    }
+
     /** Twice what the cache holds, and each node far from its child. */
     @Test
     void aShuffledManifestCostsRequestsByItsBytesAndNotByItsNodes() throws Exception {

@@ -254,6 +254,30 @@ class FolderSweepTest {
         assertThat(ids(frames)).noneMatch(this::holds);
     }
 
+    @Test
+    void lockedWalStaysExceptForMostOfItsCheckpoints() throws Exception {
+        List<byte[]> backup = Samples.asLockedWal(Samples.pieceFrames(1, 30), true, 3_100);
+        List<byte[]> kept = Samples.asLockedWal(Samples.pieceFrames(2, 30), false, 3_003);
+        List<byte[]> between = Samples.asLockedWal(Samples.pieceFrames(3, 30), false, 3_050);
+        Set<ChunkId> expired =
+                Set.of(
+                        put(Samples.SESSION, backup),
+                        put(Samples.SESSION, kept),
+                        put(Samples.SESSION, between));
+        store.release(Samples.SESSION);
+        day = System.currentTimeMillis() / 86_400_000;
+
+        markTwice(expired);
+        assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
+        assertThat(ids(between)).noneMatch(this::holds);
+        assertThat(List.of(whole(backup), whole(kept))).containsOnly(true);
+
+        day += 30;
+        markTwice(expired);
+        assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
+        assertThat(ids(backup)).noneMatch(this::holds);
+    }
+
     /** Whoever may ship to a store can send a piece that no node has made. */
     @Test
     void aLockThatNobodyCanReadKeepsItsPieceAndHoldsUpNothing() throws Exception {

@@ -31,7 +31,6 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.UndoCopy;
-import io.holdfast.standard.WalSource;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -239,10 +238,7 @@ public final class RetentionService {
 
     /** Returns when a backup's lock ends by the leader's clock; 0 without a lock. Each store also enforces the lock itself. */
     static long lockedUntilMicros(CatalogRecord record) {
-        String logLock = record.optional().get(WalSource.LOCK);
-        Duration lock =
-                PolicyResource.lock(
-                        logLock == null ? record.optional() : Map.of(PolicyResource.LOCK, logLock));
+        Duration lock = record.lock();
         return lock.isZero() ? 0 : record.backupTimeMicros() + Micros.of(lock);
     }
 

@@ -173,7 +173,7 @@ public final class ExpiryLockPlanner {
                 .map(row ->
                         new Earlier(
                                 Micros.toInstant(row.backupTimeMicros()),
-                                PolicyResource.lock(row.optional()),
+                                row.lock(),
                                 JobRecord.hasAllSources(row)
                                         && !row.optional().containsKey(JobRecord.LEFT_OUT_KEY)
                                         && !BackupFactsReader.of(state, row).label().isWarning()))

@@ -370,8 +370,7 @@ public final class JobPlanner {
         }
         ExpiryLockPlanner.lockOf(job.job())
                 .or(() -> Optional.of(policy.lock()))
-                .filter(lock ->
-                        lock.isPositive() && (job.jobKind().isLockable() || job.isLogShipping()))
+                .filter(lock -> lock.isPositive() && job.jobKind().isLockable())
                 .ifPresent(lock ->
                         optional.put(
                                 job.isLogShipping() ? WalSource.LOCK : PolicyResource.LOCK,

@@ -18,6 +18,8 @@ import io.holdfast.standard.Job;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFields;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.standard.WalSource;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZonedDateTime;
@@ -26,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
@@ -244,5 +247,29 @@ class ExpiryLockPlannerTest {
                                 "true"));
         assertThatThrownBy(() -> PolicyResource.of(drFirst))
                 .hasMessageContaining("a lock holds at both sites");
+    }
+
+    @Test
+    void shippedWalGetsThePolicysLockButItsCheckpointsDoNot() {
+        cluster.set(POLICY, Map.of("lock", "P30D"));
+        UUID id = Uuid7.of(cluster.now() / 1000, new Random(1));
+        var client = cluster.lookup().client(TestCluster.CRIT).orElseThrow();
+        JobRecord job =
+                cluster.open(
+                        JobPlanner.backup(
+                                cluster.lookup(),
+                                client,
+                                "pgwal://main",
+                                id,
+                                JobPlanner.pieceIdFor(id)),
+                        "backup",
+                        client.id(),
+                        WalSource.LEVEL);
+
+        CatalogRecord backup =
+                JobPlanner.catalogRow(cluster.lookup(), job, 0, Map.of(WalSource.COVERS, "0-3100"));
+
+        assertThat(backup.lock()).isEqualTo(Duration.ofDays(30));
+        assertThat(backup.withPiece(WalSource.checkpointId(backup.piece(), "00")).lock()).isZero();
     }
 }
