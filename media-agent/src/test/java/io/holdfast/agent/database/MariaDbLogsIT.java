@@ -86,8 +86,51 @@ class MariaDbLogsIT extends DatabaseServers {
         assertThat(client.sh("grep -rl salary loot || true")).isEmpty();
         assertThat(
                         client.sh(
-                                "mariadb-binlog --no-defaults $(find loot -path '*/logs/*') > decoded; grep -a 'own row' decoded"))
-                .contains("INSERT INTO his.t");
+                                "mariadb-binlog --no-defaults -v $(find loot -path '*/logs/*') > decoded; grep -a -B3 'own row' decoded"))
+                .contains("INSERT INTO `his`.`t`");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"OFF", "ON"})
+    void aSharedTransactionOrSessionLeavesNoRowOfTheNeighbourAndNoPassword(String compress)
+            throws Exception {
+        maria(
+                "",
+                """
+                SET GLOBAL log_bin_compress_min_len = 10, GLOBAL log_bin_compress = %s;
+                CREATE OR REPLACE DATABASE mine; CREATE TABLE mine.t (v TEXT); CREATE OR REPLACE DATABASE hr; CREATE TABLE hr.t (v LONGTEXT);
+                CREATE TRIGGER mine.tells AFTER INSERT ON mine.t FOR EACH ROW INSERT INTO hr.t VALUES (REVERSE('egaw'))\
+                """
+                        .formatted(compress));
+        Backup first = client.backup("mariadb://mine").complete();
+        maria(
+                "mine",
+                """
+                BEGIN; INSERT INTO hr.t VALUES (REPEAT('wage', 100000)); INSERT INTO t VALUES ('one'); DELETE FROM hr.t LIMIT 1; COMMIT;
+                UPDATE t, hr.t h SET t.v = 'two', h.v = 'wage!';
+                UPDATE hr.t h, t SET t.v = CONCAT(t.v, '+'), h.v = 'wage?';
+                CREATE USER u IDENTIFIED BY 'wage'; GRANT SELECT ON hr.* TO u IDENTIFIED BY 'wage'; /*!50700 ALTER USER u IDENTIFIED BY 'wage' */;
+                SET STATEMENT max_statement_time = 9 FOR CREATE OR REPLACE USER u IDENTIFIED BY 'wage'; DROP USER u;
+                CREATE TABLE hr.more COMMENT 'wage' AS SELECT 'wage' v; ALTER TABLE `hr`.more COMMENT 'wage.'; CREATE PROCEDURE hr.p() SELECT 'wage';
+                CREATE TABLE user (password TEXT); INSERT INTO t VALUES ('three')\
+                """);
+        Instant moment = moment();
+        Backup second = client.after(first, "mariadb://mine").complete();
+        maria("", "SET GLOBAL log_bin_compress = OFF");
+
+        complete(client.restore(second, client.dir.resolve("shared" + compress).toString()));
+        assertThat(
+                        client.sh(
+                                "mariadb-binlog --no-defaults -v $(find shared%s -path '*/logs/*')"
+                                        .formatted(compress)))
+                .contains("three")
+                .doesNotContain("wage");
+        assertThat(client.sh("grep -rl wage shared%s || true".formatted(compress))).isEmpty();
+        String others = maria("hr", "SELECT * FROM t");
+        complete(
+                client.restore(second, "mariadb://mine?until:" + moment, ClientMachine::overwrite));
+        assertThat(maria("mine", "SELECT * FROM t; SHOW TABLES")).isEqualTo("two+\nthree\nt\nuser");
+        assertThat(maria("hr", "SELECT * FROM t")).isEqualTo(others);
     }
 
     @Test

@@ -19,6 +19,22 @@ final class BinlogDatabaseMatcher {
 
     private static final Pattern TABLE_NAME = Pattern.compile("`[^`]{1,64}`|\\w{1,64}");
 
+    /** White space and comments, of which an executable one counts as its content. */
+    private static final String GAP =
+            "(?:\\s++|/\\*M?!\\d*+|/\\*.*?\\*/|(?:#|--\\s)[^\\n]*+){0,20}+";
+
+    /** Statements about the server's accounts and links, which may have passwords. They too are logged with their session's database. */
+    private static final Pattern ACCOUNT_STATEMENT =
+            statement(
+                    "(?:(?:CREATE(?: OR REPLACE)?|ALTER|DROP|RENAME) (?:USER|ROLE|SERVER)|GRANT|REVOKE|SET (?:PASSWORD|DEFAULT ROLE))\\b");
+
+    /** A definition with its object's database as the group. An ALTER that moves a table or partition may change a second one. */
+    private static final Pattern QUALIFIED_DEFINITION =
+            statement(
+                    "(?:CREATE|ALTER(?!.*\\b(?:RENAME|EXCHANGE|CONVERT)\\b))"
+                            + "(?: (?:OR REPLACE|(?:ALGORITHM|DEFINER)=\\S++|SQL SECURITY \\w++)){0,4}"
+                            + " (?:TABLE|VIEW|SEQUENCE|PROCEDURE|FUNCTION|TRIGGER|EVENT)\\b(?: IF(?: NOT)? EXISTS)? `?([\\w$-]++)`?\\.");
+
     private final String rawName;
     private final Pattern qualifierPattern;
 
@@ -27,9 +43,28 @@ final class BinlogDatabaseMatcher {
         this.qualifierPattern = MariaDbDumpRewriter.qualifierPattern(name);
     }
 
+    /** @param regex in which each space stands for a {@link #GAP} */
+    private static Pattern statement(String regex) {
+        return Pattern.compile(
+                "(?is)" + (" (?:SET STATEMENT\\b.*?\\bFOR )?" + regex).replace(" ", GAP));
+    }
+
     /** Whether the event shows that its transaction belongs to this database. */
     boolean matches(BinlogEventHead event) throws JobFailed {
-        return event.database().equals(rawName)
+        if (!event.database().equals(rawName)) {
+            return false;
+        }
+        String statement = event.statement();
+        Matcher definition = QUALIFIED_DEFINITION.matcher(statement);
+        return !TRANSACTION_CONTROL.matcher(statement).lookingAt()
+                && !ACCOUNT_STATEMENT.matcher(statement).lookingAt()
+                && !(definition.lookingAt() && !definition.group(1).equalsIgnoreCase(rawName));
+    }
+
+    /** Whether the event is a statement that a replay of this database does not run. */
+    boolean isOthersStatement(BinlogEventHead event) throws JobFailed {
+        return event.isQuery()
+                && !matches(event)
                 && !TRANSACTION_CONTROL.matcher(event.statement()).lookingAt();
     }
 

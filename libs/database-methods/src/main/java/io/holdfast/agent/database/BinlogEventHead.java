@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.Set;
 import java.util.zip.CRC32;
 import java.util.zip.DataFormatException;
 import java.util.zip.Inflater;
@@ -31,13 +32,22 @@ final class BinlogEventHead {
     private static final int INCIDENT_EVENT = 26;
     private static final int IGNORABLE_EVENT = 28;
     private static final int XA_PREPARE_EVENT = 38;
+    private static final int ANNOTATION_EVENT = 160;
     private static final int BEGIN_EVENT = 162;
     private static final int COMPRESSED_QUERY_EVENT = 165;
+
+    /** Written, updated and deleted rows, in two versions, plain and compressed. */
+    private static final Set<Integer> ROWS_EVENTS =
+            Set.of(23, 24, 25, 30, 31, 32, 166, 167, 168, 169, 170, 171);
+
+    /** A table map, and each event with its rows, begins with the table's number (6) and flags (2). */
+    private static final int TABLE_ID_BYTES = 6;
 
     /** A transaction's first event has a number (8), a domain (4), and then these flags. */
     private static final int FLAGS_OFFSET = HEADER_BYTES + 12;
 
     private static final int FLAG_IGNORABLE = 0x80;
+    private static final int FLAG_STATEMENT_END = 1;
     private static final int FLAG_GROUP_COMMIT = 2;
     private static final int FLAG_PREPARED_XA = 64;
     private static final int FLAG_COMPLETED_XA = 128;
@@ -102,6 +112,38 @@ final class BinlogEventHead {
         return blank;
     }
 
+    /** Whether these are the last rows of their statement. Valid only if {@link #hasRows}. */
+    boolean endsStatement() throws JobFailed {
+        return (byteAt(HEADER_BYTES + TABLE_ID_BYTES) & FLAG_STATEMENT_END) != 0;
+    }
+
+    /** Makes {@link #endsStatement} true. Neither the decoder nor the server reads the checksum. */
+    void markStatementEnd() {
+        head[HEADER_BYTES + TABLE_ID_BYTES] |= FLAG_STATEMENT_END;
+    }
+
+    boolean isBlanked() {
+        return type() == IGNORABLE_EVENT;
+    }
+
+    boolean isTableMap() {
+        return type() == TABLE_MAP_EVENT;
+    }
+
+    boolean hasRows() {
+        return ROWS_EVENTS.contains(type());
+    }
+
+    /** Returns the number by which a table map and its rows name their table. */
+    String tableId() throws JobFailed {
+        return text(HEADER_BYTES, HEADER_BYTES + TABLE_ID_BYTES);
+    }
+
+    /** Whether this event has the statement that caused the following rows. No replay needs it. */
+    boolean isAnnotation() {
+        return type() == ANNOTATION_EVENT;
+    }
+
     /** Returns the note written by {@link #blankHead}; empty for any other event. */
     String note() throws JobFailed {
         int end = HEADER_BYTES;
@@ -163,7 +205,7 @@ final class BinlogEventHead {
         return text(from, from + 6 + byteAt(from + 4) + byteAt(from + 5));
     }
 
-    private boolean isQuery() {
+    boolean isQuery() {
         return type() == QUERY_EVENT
                 || type() == COMPRESSED_QUERY_EVENT
                 || type() == LOAD_QUERY_EVENT;

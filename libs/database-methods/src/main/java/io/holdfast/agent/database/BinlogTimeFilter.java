@@ -225,6 +225,7 @@ final class BinlogTimeFilter {
             }
             if ((number >= 0 && !selected.get(number))
                     || event.isIncident()
+                    || event.isBlanked()
                     || (xa && event.statement().startsWith("XA END "))) {
                 return replace(event, END);
             }
