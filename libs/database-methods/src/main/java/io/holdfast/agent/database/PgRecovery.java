@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** Lets a private server replay the WAL of a restored data folder, stops it, and checks the result. */
@@ -21,13 +20,23 @@ final class PgRecovery {
     /** While this file exists, the folder is in recovery. From version 12 on. */
     static final String SIGNAL_FILE = "recovery.signal";
 
+    private static final String STANDBY_SIGNAL_FILE = "standby.signal";
+
     /** Tells the private server from others, by its command line. */
     static final String MARK = "cluster_name=holdfast-replay";
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
-    /** The server runs a program for each, which takes a few milliseconds. */
-    private static final int MAX_SKIPPED_TIMELINES = 250;
+    /** More than a server's own failovers add, so that a restored server can be told from a promoted standby. */
+    static final int MIN_SKIPPED_TIMELINES = 1_000;
+
+    /** Two restores take the same timeline once in so many. A later recovery across the gap runs its restore_command for each. */
+    private static final int MAX_SKIPPED_TIMELINES = 100_000;
+
+    /** A position that no WAL reaches. */
+    private static final String NEVER = "FFFFFFFF/FFFFFFFF";
+
+    private static final int POLLS_PER_PROMOTION_REQUEST = 10;
 
     private static final int DEFAULT_MIN_WAL_MEGABYTES = 80;
     private static final int DEFAULT_MAX_WAL_MEGABYTES = 1024;
@@ -139,7 +148,10 @@ final class PgRecovery {
                 List.of(
                         "recovery_target_action=shutdown",
                         targetSetting(target.get()),
+                        "recovery_target_timeline=current",
+                        "restore_command=false",
                         "wal_recycle=off");
+        folder.run("rm", "--force", folder.path().resolve(STANDBY_SIGNAL_FILE));
         try (RunningProgram running = start(recovery, createSocketFolder(undo))) {
             while (running.isAlive()) {
                 PitrLogs.sleep(POLL_INTERVAL, monitor);
@@ -158,26 +170,54 @@ final class PgRecovery {
      * @param target the last record to replay; empty for all WAL of a base backup
      */
     void promote(Optional<PgWalPosition> target, RestoreUndoLog undo) throws IOException {
-        List<String> recovery = new ArrayList<>(List.of("recovery_target_action=promote"));
+        PgDataFolder.Control control = folder.readControlData(version);
+        long parent =
+                Math.max(
+                        control.number("Latest checkpoint's TimeLineID"),
+                        control.number("Min recovery ending loc's timeline"));
+        long decoy = writeDecoyHistory(parent);
+        List<String> recovery =
+                new ArrayList<>(
+                        List.of(
+                                "recovery_target_action=promote",
+                                "recovery_target_timeline=" + decoy));
         target.map(PgRecovery::targetSetting).ifPresent(recovery::add);
-        List<String> placeholders = skipTimelines();
+        // Only a standby needs no restore_command, which would run for each skipped timeline.
+        if (version.atLeast(12)) {
+            folder.write(folder.path().resolve(STANDBY_SIGNAL_FILE), "");
+            recovery.add("recovery_end_command=rm -f " + SIGNAL_FILE);
+        } else {
+            recovery.add("standby_mode=on");
+        }
         String socketFolder = createSocketFolder(undo);
+        ExternalProgram pgCtl =
+                PgProgramLocator.best(folder.server(), "pg_ctl", version)
+                        .and("-W", "-D", folder.path().toString());
         try (RunningProgram running = start(recovery, socketFolder)) {
-            while (Files.exists(signalFile()) || !acceptsConnections(socketFolder)) {
+            for (long polls = 1;
+                    Files.exists(signalFile()) || !acceptsConnections(socketFolder);
+                    polls++) {
                 if (!running.isAlive()) {
                     running.finish();
                     throw new JobFailed(
                             "The server has stopped before it had recovered; the job's log says why");
                 }
+                if (polls % POLLS_PER_PROMOTION_REQUEST == 0) {
+                    requestPromotion(pgCtl);
+                }
                 PitrLogs.sleep(POLL_INTERVAL, monitor);
             }
-            PgProgramLocator.best(folder.server(), "pg_ctl", version)
-                    .and("stop", "--mode=fast", "-W", "-D", folder.path().toString())
-                    .runForText(monitor, "");
+            pgCtl.and("--mode=fast", "stop").runForText(monitor, "");
             running.finish();
         }
-        folder.run("rm", Stream.concat(Stream.of("--force"), placeholders.stream()).toArray());
         long timeline = folder.readControlData(version).number("Latest checkpoint's TimeLineID");
+        folder.run(
+                "sed",
+                "--in-place",
+                "\\,%s,d; s/^%d\\t/%d\\t/".formatted(NEVER, decoy, parent),
+                historyFile(timeline));
+        folder.run("rm", "--force", historyFile(decoy), folder.path().resolve("promote"));
+        folder.run("sync", historyFile(timeline), folder.walFolder());
         // The private server archives nothing, and no archive's WAL can be replayed without this
         // file.
         folder.run(
@@ -202,22 +242,31 @@ final class PgRecovery {
     }
 
     /**
-     * A server takes the first timeline that has no history file. So two restores of one backup would take the same, and mix their
-     * segments in an archive. Returns the empty history files that make it skip a random number.
+     * A server takes the first free timeline after its target. So two restores of one backup would take the same, and mix their
+     * segments in an archive. Returns a random timeline to use as the target, which the replay never enters.
      */
-    private List<String> skipTimelines() throws IOException {
-        long current = folder.readControlData(version).number("Latest checkpoint's TimeLineID");
-        List<String> files =
-                LongStream.rangeClosed(1, 1 + new SecureRandom().nextInt(MAX_SKIPPED_TIMELINES))
-                        .mapToObj(step ->
-                                folder.walFolder().resolve(PgWalRange.historyFile(current + step)))
-                        .filter(file -> !Files.exists(file))
-                        .map(Path::toString)
-                        .toList();
-        if (!files.isEmpty()) {
-            folder.run("touch", files.toArray());
+    private long writeDecoyHistory(long parent) throws IOException {
+        long decoy =
+                parent + new SecureRandom().nextInt(MIN_SKIPPED_TIMELINES, MAX_SKIPPED_TIMELINES);
+        String ancestors =
+                Files.exists(historyFile(parent))
+                        ? folder.run("cat", historyFile(parent)) + "\n"
+                        : "";
+        folder.write(historyFile(decoy), ancestors + parent + "\t" + NEVER + "\t\n");
+        return decoy;
+    }
+
+    private Path historyFile(long timeline) {
+        return folder.walFolder().resolve(PgWalRange.historyFile(timeline));
+    }
+
+    /** Keeps the server from waiting for more WAL. It still replays all that it has, up to its target. */
+    private static void requestPromotion(ExternalProgram pgCtl) throws IOException {
+        try {
+            pgCtl.and("promote").runForText(new JobMonitor((_, _, _) -> {}), "");
+        } catch (JobFailed _) {
+            // The recovery has not begun, or has just ended.
         }
-        return files;
     }
 
     /** Returns a message for each database of the promoted folder that does not open. */
@@ -252,10 +301,9 @@ final class PgRecovery {
 
     /** The new timeline's history file records where the replay ended. */
     private void requireReached(PgWalPosition target, long timeline) throws IOException {
-        Path history = folder.walFolder().resolve(PgWalRange.historyFile(timeline));
         long reached =
                 HISTORY_LINE
-                        .matcher(folder.run("cat", history))
+                        .matcher(folder.run("cat", historyFile(timeline)))
                         .results()
                         .map(branch -> PgWalRange.parseLsn(branch.group(1)))
                         .reduce(0L, (_, later) -> later);
@@ -283,23 +331,18 @@ final class PgRecovery {
         return folder.path().resolve(version.atLeast(12) ? SIGNAL_FILE : "recovery.conf");
     }
 
-    private RunningProgram start(List<String> targetSettings, String socketFolder)
-            throws IOException {
+    private RunningProgram start(List<String> recovery, String socketFolder) throws IOException {
         Path access = Path.of(socketFolder, "pg_hba.conf");
         folder.write(access, "local all all peer\n");
         List<String> settings = commonSettings();
         settings.addAll(List.of("hba_file=" + access, "unix_socket_directories=" + socketFolder));
-        List<String> recovery = new ArrayList<>(targetSettings);
-        recovery.add("restore_command=false");
         StringBuilder content = new StringBuilder();
         if (version.atLeast(12)) {
             settings.addAll(recovery);
-            settings.add("recovery_target_timeline=current");
         } else {
             recovery.forEach(setting -> content.append(setting.replace("=", "='")).append("'\n"));
         }
         folder.write(signalFile(), content.toString());
-        folder.run("rm", "--force", folder.path().resolve("standby.signal"));
         return postgres.and(arguments(settings)).start(monitor);
     }
 
