@@ -90,10 +90,12 @@ class ExtractIT {
     @Test
     void theOmissionsOfAFrozenBackupAreReported() throws Exception {
         sh(0, "mkdir frozen; tar -xf $KIT/samples/omissions.tar.xz -C frozen");
-        assertThat(
-                        sh(
-                                6,
-                                "holdfast extract office --store frozen/store --passphrase-file frozen/passphrase --target drive"))
+        String from = " --store frozen/store --passphrase-file frozen/passphrase --target drive";
+        // The sample has no cluster state, so the refusal names the id.
+        String id =
+                sh(3, "holdfast extract office" + from)
+                        .replaceAll("(?s).*name its id: ([-0-9a-f]+).*", "$1");
+        assertThat(sh(6, "holdfast extract " + id + from))
                 .contains("incomplete at /rclone:/drive:/refused");
     }
 
@@ -165,6 +167,17 @@ class ExtractIT {
         String cat = "holdfast cat " + first + ":$S/docs/note.txt --store old" + PASSPHRASE;
         assertThat(sh(1, cat)).contains("Add --mbr FILE");
         assertThat(sh(0, cat + "--mbr cluster/mbr.json"))
+                .endsWith("A backup outlives its vendor.\n");
+    }
+
+    @Test
+    void aStoreWhoseMarksAreLostGivesABackupOnlyByItsId() throws Exception {
+        sh(0, "cp -a sample/store unmarked; rm -f unmarked/RECORD*");
+        String from = ":$S/docs/note.txt --store unmarked" + PASSPHRASE;
+
+        assertThat(sh(3, "holdfast cat crit" + from))
+                .contains("RECORD is missing", "may be marked as bad", "name its id");
+        assertThat(sh(0, "holdfast cat " + first + from))
                 .endsWith("A backup outlives its vendor.\n");
     }
 

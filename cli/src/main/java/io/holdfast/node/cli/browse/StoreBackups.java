@@ -8,6 +8,7 @@ import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.chunk.folder.BucketRecovery;
+import io.holdfast.common.ErrorText;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.BackupFacts;
@@ -71,6 +72,9 @@ final class StoreBackups implements BackupSource {
     private Function<CatalogRecord, RecoveryRunner.StoredFacts> factsLookup =
             header -> new RecoveryRunner.StoredFacts(header.clientName(), BackupFacts.of(header));
 
+    /** Why the marks are unknown, if they are. */
+    private Optional<String> stateProblem = Optional.empty();
+
     /** @param mbr needed only for a store that has no keys of its own */
     StoreBackups(
             List<String> locations, BucketOptions bucket, @Nullable Path mbr, CommandOutput output)
@@ -129,42 +133,64 @@ final class StoreBackups implements BackupSource {
 
     @Override
     public void readClusterState(Optional<char[]> passphrase) {
-        passphrase
-                .flatMap(this::openClusterState)
-                .ifPresentOrElse(
-                        facts -> factsLookup = facts,
-                        () ->
-                                output.note(
-                                        "The store's cluster state is not read, so suspect and bad backups are not recognised."));
+        try {
+            stateProblem =
+                    passphrase.isEmpty()
+                            ? Optional.of("it needs the passphrase")
+                            : openClusterState(passphrase.get());
+        } catch (WrongPassphrase _) {
+            return; // opening a backup reports it
+        } catch (IOException | RuntimeException e) {
+            // Backups must stay readable even if the cluster state is not.
+            stateProblem = Optional.of(ErrorText.of(e));
+        }
+        stateProblem.ifPresent(why ->
+                output.note(
+                        "The store's cluster state is not read, so suspect and bad backups are not recognised: "
+                                + why
+                                + "."));
     }
 
-    private Optional<Function<CatalogRecord, RecoveryRunner.StoredFacts>> openClusterState(
-            char[] passphrase) {
+    /** Returns why it cannot be read, if so. */
+    private Optional<String> openClusterState(char[] passphrase)
+            throws IOException, WrongPassphrase {
         List<Path> readable = folders.stream().filter(StoreBackups::stateFitsInHeap).toList();
+        if (readable.isEmpty()) {
+            return Optional.of("it needs more memory; set HOLDFAST_JAVA_OPTS=-Xmx4g");
+        }
         Optional<StoreKeysFile> keys =
                 readable.stream()
                         .flatMap(folder -> StoreKeysFile.read(folder, _ -> {}).stream())
                         .findFirst();
         Optional<RecoveryRunner> runner = ServiceLoader.load(RecoveryRunner.class).findFirst();
-        if (keys.isEmpty() || runner.isEmpty()) {
-            return Optional.empty();
+        if ((keys.isEmpty() && mbr == null) || runner.isEmpty()) {
+            return Optional.of("the store has no keys; add --mbr FILE");
         }
+        InstantSource clock = InstantSource.system();
         try (UnlockedMbr unlocked =
-                UnlockedMbr.open(
-                        keys.get().mbr(),
-                        readable.getFirst(),
-                        passphrase,
-                        InstantSource.system(),
-                        new SecureRandom())) {
-            return runner.get().backupFacts(unlocked, readable, output::note);
-        } catch (IOException | WrongPassphrase | RuntimeException e) {
-            return Optional.empty(); // backups must stay readable even if the cluster state is not
+                keys.isPresent()
+                        ? UnlockedMbr.open(
+                                keys.get().mbr(),
+                                readable.getFirst(),
+                                passphrase,
+                                clock,
+                                new SecureRandom())
+                        : UnlockedMbr.open(
+                                Objects.requireNonNull(mbr),
+                                passphrase,
+                                clock,
+                                new SecureRandom())) {
+            var facts = runner.get().backupFacts(unlocked, readable, output::note);
+            facts.ifPresent(lookup -> factsLookup = lookup);
+            return facts.isPresent()
+                    ? Optional.empty()
+                    : Optional.of("the file RECORD is missing or damaged");
         }
     }
 
     private static boolean stateFitsInHeap(Path store) {
-        long bytes = store.resolve("RECORD").toFile().length();
-        return bytes > 0 && bytes < Runtime.getRuntime().maxMemory() / HEAP_PER_STATE_BYTE;
+        return store.resolve("RECORD").toFile().length()
+                < Runtime.getRuntime().maxMemory() / HEAP_PER_STATE_BYTE;
     }
 
     private PieceView toView(CatalogRecord record) {
@@ -241,8 +267,19 @@ final class StoreBackups implements BackupSource {
         if (!BackupSelection.isIdPrefix(name)
                 || all().stream().anyMatch(backup -> belongsTo(backup, name))) {
             try {
-                return BackupSelection.newest(
-                        name, listBackups(name).stream(), path, at, unclean, output::note);
+                BackupSelection newest =
+                        BackupSelection.newest(
+                                name, listBackups(name).stream(), path, at, unclean, output::note);
+                if (stateProblem.isPresent() && unclean != Unclean.TAKE) {
+                    throw CliException.refused(
+                            "The backup of %s may be marked as bad: the store's marks are unknown."
+                                    .formatted(name),
+                            "To take it all the same, name its id: %s%s"
+                                    .formatted(
+                                            newest.piece().piece(),
+                                            path.isEmpty() ? "" : ":" + path));
+                }
+                return newest;
             } catch (ApiException e) {
                 throw e.kind() == ApiException.Kind.NOT_FOUND
                         ? CliException.failed(e.getMessage() + ".", LIST_BACKUPS_HINT)
