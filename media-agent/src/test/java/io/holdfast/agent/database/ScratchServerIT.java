@@ -39,6 +39,28 @@ class ScratchServerIT extends DatabaseServers {
     }
 
     @Test
+    void noErrorOverRowsQuotesThem() throws Exception {
+        try (var server = PgTestServer.create(client, PgTestServer.DEBIAN)) {
+            server.configure("scratch = $PWD");
+            server.sql(
+                    "postgres",
+                    """
+                    CREATE FUNCTION f(v text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN RETURN v; END $$;
+                    CREATE TABLE t AS SELECT 'secret'::text AS v; CREATE INDEX by_f ON t (f(v));
+                    CREATE OR REPLACE FUNCTION f(v text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN RAISE 'No %', v; END $$\
+                    """);
+            Backup backup = client.backup(server.source("postgres")).complete();
+
+            for (var run :
+                    List.of(client.restore(backup, server.source("copy")), restoreTest(backup))) {
+                assertThat(run.outcome + " " + run.log)
+                        .contains("INDEX by_f", "agent")
+                        .doesNotContain("secret");
+            }
+        }
+    }
+
+    @Test
     void everyKindOfDatabaseIsLoaded() throws Exception {
         startMariaDb();
         maria("", SHOP.replace("$DB", "shop"));

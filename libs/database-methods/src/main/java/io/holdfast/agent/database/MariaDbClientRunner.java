@@ -76,6 +76,7 @@ record MariaDbClientRunner(
     /** Returns the client command. It ignores {@code system}, {@code source} and {@code tee}, and never sends local files. */
     ExternalProgram client(String database) {
         return program(isMySql ? "mysql" : "mariadb")
+                .filteringErrors(MariaDbErrorFilter::new)
                 .and(
                         "--batch",
                         "--binary-mode",

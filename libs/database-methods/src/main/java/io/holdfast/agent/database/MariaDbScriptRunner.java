@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.ProgramOutput;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -128,7 +129,9 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
 
     private static void dispatch(String line, Handler handler, Consumer<String> rows)
             throws JobFailed {
-        Matcher error = ERROR_PATTERN.matcher(line);
+        Matcher error =
+                ERROR_PATTERN.matcher(
+                        ProgramOutput.withhold(line, new MariaDbErrorFilter().apply(line)));
         if (error.lookingAt()) {
             handler.onFailure(
                     new Failure(

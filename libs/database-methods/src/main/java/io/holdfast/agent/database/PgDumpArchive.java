@@ -64,7 +64,9 @@ final class PgDumpArchive {
         PgVersion version = PgVersion.of(pgDump, monitor);
         dump.add(
                 ARCHIVE_FILE,
-                postgres.withConnection(pgDump, database).and("--format=custom", "--compress=0"));
+                postgres.withConnection(pgDump, database)
+                        .and("--format=custom", "--compress=0")
+                        .filteringErrors(PgErrorFilter::forDump));
         dump.addNote(SERVER_VERSION_KEY, postgres.version().toString());
         dump.addNote(DUMP_VERSION_KEY, version.toString());
         if (version.compareTo(postgres.version()) > 0) {
@@ -130,10 +132,10 @@ final class PgDumpArchive {
         Set<String> tablespaces = new HashSet<>();
         List<JobFailed> fatal = new ArrayList<>();
         PgRestoreErrorParser messages =
-                new PgRestoreErrorParser((object, error) -> {
+                new PgRestoreErrorParser((object, error, shown) -> {
                     Matcher tablespace = NO_TABLESPACE.matcher(error);
                     if (SERVER_FAILURE.matcher(error).find()) {
-                        fatal.add(serverFailure(error));
+                        fatal.add(serverFailure(shown.get()));
                     } else if (tablespace.lookingAt()) {
                         if (!properties.listsTablespaces()
                                 && tablespaces.add(tablespace.group(1))) {
@@ -145,10 +147,11 @@ final class PgDumpArchive {
                         if (object.isEmpty() || !skipFailed) {
                             fatal.add(
                                     object.isEmpty()
-                                            ? serverFailure(error)
-                                            : objectFailure(object, error));
+                                            ? serverFailure(shown.get())
+                                            : objectFailure(object, shown.get()));
                         } else if (skipped.add(object)) {
-                            monitor.warn(object + " is not restored, or only in part: " + error);
+                            monitor.warn(
+                                    object + " is not restored, or only in part: " + shown.get());
                         }
                     }
                     if (!fatal.isEmpty()) {
@@ -159,18 +162,20 @@ final class PgDumpArchive {
                 postgres.withConnection(pgRestore, database)
                         .and("--verbose", "--dbname=" + database)
                         .mergingErrors();
-        ProgramOutput programOutput = new ProgramOutput(_ -> {});
         try (InputStream output = program.openOutput(monitor, stored.open(ARCHIVE_FILE))) {
-            programOutput.read(output, messages);
+            new ProgramOutput(_ -> {}).read(output, messages);
         } catch (JobFailed e) {
             // The exit code is 1 after any error, also a harmless one.
             if (!messages.allErrorsHandled()) {
                 throw fatal.isEmpty()
-                        ? serverFailure(e.getMessage() + ": " + programOutput.lastLines())
+                        ? serverFailure(e.getMessage() + ": " + messages.lastError())
                         : e;
             }
         }
         postgres.psql(database)
+                .and("--set=VERBOSITY=terse")
+                .filteringErrors(() ->
+                        line -> PgErrorFilter.apply(line.replaceFirst("^psql:<stdin>:\\d+: ", "")))
                 .runForText(
                         monitor,
                         "SET statement_timeout = 0; SET client_min_messages = error; ANALYZE;");

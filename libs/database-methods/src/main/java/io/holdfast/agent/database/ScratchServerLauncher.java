@@ -89,7 +89,12 @@ final class ScratchServerLauncher {
                         data)
                 .runForText(monitor, "");
         startAndAwait(
-                postgres.and("-D", data, "-F", "-h", "", "-k", "/tmp", "--autovacuum=off"),
+                postgres.and("-D", data, "-F", "-h", "", "-k", "/tmp", "--autovacuum=off")
+                        // Its log goes to the job's, and a statement's error may quote rows.
+                        .and(
+                                "--log_min_messages=log",
+                                "--log_error_verbosity=terse",
+                                "--log_min_error_statement=panic"),
                 monitor,
                 _ -> PgClientRunner.connect(server, monitor, List.of(PgClientRunner.KIND)));
         return skipFailed ->

@@ -13,6 +13,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -36,6 +38,7 @@ public final class ExternalProgram {
     private boolean mustReadAllInput = true;
     private boolean mergesErrors;
     private List<String> wrapper = List.of();
+    private Supplier<UnaryOperator<String>> errorFilters = UnaryOperator::identity;
 
     private ExternalProgram(String name, List<String> command) {
         this.name = name;
@@ -61,6 +64,7 @@ public final class ExternalProgram {
         copy.mustReadAllInput = mustReadAllInput;
         copy.mergesErrors = mergesErrors;
         copy.wrapper = wrapper;
+        copy.errorFilters = errorFilters;
         return copy;
     }
 
@@ -116,6 +120,13 @@ public final class ExternalProgram {
         return copy;
     }
 
+    /** Returns a copy whose stderr reaches the job's log through a new filter for each run; see {@link ProgramOutput}. */
+    public ExternalProgram filteringErrors(Supplier<UnaryOperator<String>> filters) {
+        ExternalProgram copy = copy(command);
+        copy.errorFilters = filters;
+        return copy;
+    }
+
     /** Returns a copy started through a sandbox command. That command chooses the user, so {@link #runAs} is ignored. */
     public ExternalProgram wrappedIn(List<String> sandboxCommand) {
         ExternalProgram copy = copy(command);
@@ -146,7 +157,11 @@ public final class ExternalProgram {
         builder.environment().clear();
         builder.environment().putAll(environment);
         return new RunningProgram(
-                name, builder.start(), monitor, outputTimeout.orElse(monitor.silence()));
+                name,
+                builder.start(),
+                monitor,
+                outputTimeout.orElse(monitor.silence()),
+                errorFilters.get());
     }
 
     private List<String> switchUserCommand(JobMonitor monitor) throws IOException {

@@ -1,5 +1,6 @@
 package io.holdfast.agent.stream;
 
+import io.holdfast.common.LogSanitizer;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,13 +21,32 @@ public final class ProgramOutput {
     private static final int MAX_LINE_CHARS = 500;
     private static final int TAIL_LINES = 3;
 
+    /** Stands for what a message had, but nodes must not read. */
+    public static final String WITHHELD = "[the rest is in the agent's log]";
+
     private final Consumer<String> log;
+    private final UnaryOperator<String> filter;
     private final Deque<String> tail = new ArrayDeque<>();
     private long lineCount;
+    private long withheldCount;
 
     /** @param log gets the first hundred lines */
     public ProgramOutput(Consumer<String> log) {
+        this(log, UnaryOperator.identity());
+    }
+
+    /** @param filter returns what nodes may read of each line in turn, which may be nothing. The agent's own log gets a line that it cuts. */
+    public ProgramOutput(Consumer<String> log, UnaryOperator<String> filter) {
         this.log = log;
+        this.filter = filter;
+    }
+
+    /** Puts a message into the agent's own log if nodes get less of it. Returns what they get. */
+    public static String withhold(String message, String shown) {
+        if (!shown.equals(message)) {
+            LOG.warn("{}", LogSanitizer.of(message, 2 * MAX_LINE_CHARS));
+        }
+        return shown;
     }
 
     public void read(InputStream stream) throws IOException {
@@ -49,27 +70,28 @@ public final class ProgramOutput {
                     line.append((char) c);
                 }
             } else if (!line.isEmpty()) {
-                String shown = RowDataFilter.apply(line.toString());
-                if (recordLine(shown) && !shown.contentEquals(line)) {
-                    LOG.warn("{}", line);
+                String whole = line.toString();
+                String shown = RowDataFilter.apply(filter.apply(whole));
+                if (!shown.equals(whole) && withheldCount++ < MAX_LOGGED_LINES) {
+                    var _ = withhold(whole, shown);
                 }
-                listener.onLine(shown);
+                if (!shown.isEmpty()) {
+                    recordLine(shown);
+                    listener.onLine(shown);
+                }
                 line.setLength(0);
             }
         } while (c >= 0);
     }
 
-    /** Returns whether the line is logged. */
-    private synchronized boolean recordLine(String line) {
+    private synchronized void recordLine(String line) {
         if (tail.size() == TAIL_LINES) {
             tail.removeFirst();
         }
         tail.add(line);
-        boolean isLogged = lineCount++ < MAX_LOGGED_LINES;
-        if (isLogged) {
+        if (lineCount++ < MAX_LOGGED_LINES) {
             log.accept(line);
         }
-        return isLogged;
     }
 
     /** The last line; empty when there was none. */

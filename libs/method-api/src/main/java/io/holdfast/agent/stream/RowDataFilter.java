@@ -2,10 +2,11 @@ package io.holdfast.agent.stream;
 
 import java.util.regex.Pattern;
 
-/** Cuts the values that PostgreSQL and MariaDB quote out of their messages, because nodes can read a job's log. Pure. */
+/**
+ * Cuts the values that PostgreSQL and MariaDB quote in English out of any program's messages, because nodes can read a job's log. It
+ * serves users' scripts, whose messages are unknown; the built-in methods pass only what they know to have no data. Pure.
+ */
 final class RowDataFilter {
-    private static final String CUT = "[data: see the agent's log]";
-
     /** What introduces a value. The rest of the line goes, since a value may contain any delimiter. */
     private static final Pattern VALUE_PATTERN =
             Pattern.compile(
@@ -31,7 +32,7 @@ final class RowDataFilter {
                 .matcher(line)
                 .results()
                 .findFirst()
-                .map(found -> line.substring(0, found.end()) + CUT)
+                .map(found -> line.substring(0, found.end()) + ProgramOutput.WITHHELD)
                 .orElse(line);
     }
 }

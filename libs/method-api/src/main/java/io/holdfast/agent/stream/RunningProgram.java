@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,12 +50,17 @@ public final class RunningProgram implements AutoCloseable {
     private volatile boolean inputLeftUnread;
     private volatile boolean closed;
 
-    RunningProgram(String name, Process process, JobMonitor monitor, Duration outputTimeout) {
+    RunningProgram(
+            String name,
+            Process process,
+            JobMonitor monitor,
+            Duration outputTimeout,
+            UnaryOperator<String> errorFilter) {
         this.name = name;
         this.process = process;
         this.monitor = monitor;
         this.outputTimeout = outputTimeout;
-        this.stderr = new ProgramOutput(line -> monitor.say(name, line));
+        this.stderr = new ProgramOutput(line -> monitor.say(name, line), errorFilter);
         this.stderrReader = startThread("stderr", this::readErrors);
         var _ = startThread("stdout", this::readOutput);
         var _ = startThread("watch", this::killOnCancel);
