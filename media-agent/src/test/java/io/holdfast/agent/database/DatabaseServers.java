@@ -163,6 +163,26 @@ abstract class DatabaseServers {
         assertNothingIsLeft();
     }
 
+    /** Tries a plan's restore of a backup, as the other machine would, onto the server that it was taken from. */
+    static void requireThatAPlanSparesItsServer(Backup backup, String target) {
+        for (boolean dryRun : List.of(true, false)) {
+            assertThat(
+                            ClientMachine.failed(
+                                    client.restore(
+                                            backup,
+                                            target,
+                                            order -> byPlan(order).setDryRun(dryRun))))
+                    .contains("the very server", "client confirm", "--always");
+        }
+    }
+
+    static RestoreOrder.Builder byPlan(RestoreOrder.Builder order) {
+        return order.setByPlan(true)
+                .setElsewhere(true)
+                .setTrusted(true)
+                .setOverwrite(RestoreOrder.Overwrite.ALWAYS);
+    }
+
     /** @param all the server's databases, {@code next door} among them */
     static void requireNeighboursAreSpared(Backup backup, String target, List<String> all)
             throws IOException {

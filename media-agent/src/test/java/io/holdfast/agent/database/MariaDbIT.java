@@ -31,6 +31,29 @@ class MariaDbIT extends DatabaseServers {
     }
 
     @Test
+    void aPlanDoesNotReplaceTheDataOfASharedServer() throws Exception {
+        maria("", "CREATE DATABASE common; CREATE TABLE common.t AS SELECT 1 n");
+        Backup backup = client.backup("mariadb://common").complete();
+        maria("common", "UPDATE t SET n = 2");
+
+        requireThatAPlanSparesItsServer(backup, "mariadb://common?shared");
+
+        assertThat(maria("common", "SELECT n FROM t; DROP DATABASE common")).isEqualTo("2");
+    }
+
+    @Test
+    void anErrorInAnotherLanguageQuotesNoRow() throws Exception {
+        Backup backup =
+                forged(
+                        "SET lc_messages = 'de_DE'; CREATE TABLE t (v VARCHAR(9) PRIMARY KEY); INSERT INTO t VALUES ('secret'), ('secret');");
+
+        var run = client.restore(backup, "mariadb://twice");
+
+        assertThat(failed(run)).contains("ERROR 1062", "constraint is violated");
+        assertThat(run.outcome + " " + run.log).doesNotContain("secret");
+    }
+
+    @Test
     void mariaDbComesBackWithAllThatItHadUnderAnotherName() throws Exception {
         maria("", SHOP.replace("$DB", "shop"));
         maria(
@@ -123,7 +146,8 @@ class MariaDbIT extends DatabaseServers {
                                         forged("CREATE TABLE t (x INT); nonsense;"),
                                         "mariadb://live",
                                         ClientMachine::overwrite)))
-                .contains("nonsense");
+                .contains("table t", "ERROR 1064")
+                .doesNotContain("nonsense");
         assertThat(whole("live")).isEqualTo(is);
 
         maria(
@@ -141,7 +165,8 @@ class MariaDbIT extends DatabaseServers {
                                         good,
                                         "mariadb://live?server:flaky",
                                         ClientMachine::overwrite)))
-                .contains("nonsense");
+                .contains("view w", "ERROR 1064")
+                .doesNotContain("nonsense");
         assertThat(whole("live")).isEqualTo(is);
         assertThat(maria("live", "SHOW TABLES"))
                 .contains("later", "broken")

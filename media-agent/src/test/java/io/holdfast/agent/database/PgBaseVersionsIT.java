@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.agent.database.ClientMachine.Backup;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -44,6 +45,65 @@ class PgBaseVersionsIT extends DatabaseServers {
                     .contains("copy/tablespaces");
             assertThat(dumpOfCopy(server, version)).isEqualTo(original);
             assertThat(server.sql("postgres", "TABLE t")).isEqualTo("2");
+        }
+    }
+
+    private static long timeline(PgTestServer server) throws IOException {
+        return Long.parseLong(
+                server.run(
+                        "pg_controldata "
+                                + server.name
+                                + " | sed -n \"s/^Latest checkpoint's TimeLineID: *//p\""));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {OLDEST, NEWEST})
+    void aRestoreTakesOneOfManyTimelinesWithATrueHistory(String version) throws Exception {
+        try (var server = PgTestServer.create(client, version)) {
+            server.sql("postgres", "CREATE TABLE t AS SELECT 1 AS n");
+            complete(
+                    client.restore(
+                            client.backup("pgbase://" + server.name).complete(), target(server)));
+            try (var copy = PgTestServer.start(client, version, server.name + "copy")) {
+                complete(
+                        client.restore(
+                                client.backup("pgbase://" + copy.name).complete(), target(copy)));
+                try (var next = PgTestServer.start(client, version, copy.name + "copy")) {
+                    long first = timeline(copy);
+                    long second = timeline(next);
+                    assertThat(List.of(first - 1, second - first)).allMatch(step -> step > 1_000);
+                    assertThat(
+                                    client.sh(
+                                            "cut -f1 %s/pg_*/%08X.history | grep ."
+                                                    .formatted(next.name, second)))
+                            .isEqualTo("1\n" + first);
+                    assertThat(client.sh("cat %1$s/pg_*/*.history; ls %1$s".formatted(next.name)))
+                            .doesNotContain("FFFFFFFF", "promote", ".signal");
+                    assertThat(next.sql("postgres", "TABLE t")).isEqualTo("1");
+                }
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {OLDEST, NEWEST})
+    void aPlanSparesTheDumpedServerAndWritesToOneThatWasRebuiltFromIt(String version)
+            throws Exception {
+        try (var server = PgTestServer.create(client, version)) {
+            server.sql("postgres", "CREATE TABLE t AS SELECT 1 AS n");
+            Backup dump = client.backup(server.source("postgres")).complete();
+            server.sql("postgres", "UPDATE t SET n = 2");
+
+            requireThatAPlanSparesItsServer(dump, server.source("postgres"));
+
+            assertThat(server.sql("postgres", "TABLE t")).isEqualTo("2");
+            complete(
+                    client.restore(
+                            client.backup("pgbase://" + server.name).complete(), target(server)));
+            try (var copy = PgTestServer.start(client, version, server.name + "copy")) {
+                complete(client.restore(dump, copy.source("postgres"), DatabaseServers::byPlan));
+                assertThat(copy.sql("postgres", "TABLE t")).isEqualTo("1");
+            }
         }
     }
 

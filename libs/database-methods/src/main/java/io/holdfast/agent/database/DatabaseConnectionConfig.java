@@ -9,6 +9,7 @@ import io.holdfast.standard.Identifier;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
+import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
@@ -40,6 +41,7 @@ final class DatabaseConnectionConfig {
                     "password",
                     "ca",
                     "unverified",
+                    "shared",
                     "programs",
                     "run-as",
                     "logs",
@@ -115,6 +117,11 @@ final class DatabaseConnectionConfig {
         return flag("scratch-server", true);
     }
 
+    /** Whether the client's other machine may use this server too; see {@link ServerIdentity}. */
+    boolean mayBeShared() throws JobFailed {
+        return flag("shared", true);
+    }
+
     private boolean flag(String key, boolean otherwise) throws JobFailed {
         try {
             return get(key).map(BooleanParser::parse).orElse(otherwise);
@@ -125,25 +132,35 @@ final class DatabaseConnectionConfig {
 
     /** Without a CA, anybody on the way to another machine could pose as the server, and get the password and the data. */
     void requireVerified() throws IOException {
-        Optional<String> host = get("host").filter(name -> !name.startsWith("/"));
-        if (host.isPresent()
-                && get("ca").isEmpty()
-                && !flag("unverified", false)
-                && !isThisMachine(host.get())) {
+        if (get("ca").isPresent() || flag("unverified", false)) {
+            return;
+        }
+        Optional<String> host = remoteHost();
+        if (host.isPresent()) {
             throw JobFailed.refusal(
                     "The database server %s is on another machine, and nothing verifies it. In %s, name its CA file as 'ca', or accept the risk with 'unverified = yes'"
                             .formatted(host.get(), file));
         }
     }
 
+    /** Returns the server's host, unless that is this machine. A list of hosts, as PostgreSQL takes it, counts as another. */
+    Optional<String> remoteHost() throws IOException {
+        Optional<String> host = get("host").filter(name -> !name.startsWith("/"));
+        return host.isEmpty() || isThisMachine(host.get()) ? Optional.empty() : host;
+    }
+
     private static boolean isThisMachine(String host) throws IOException {
-        for (InetAddress address : InetAddress.getAllByName(host)) {
-            if (!address.isLoopbackAddress()
-                    && NetworkInterface.getByInetAddress(address) == null) {
-                return false;
+        try {
+            for (InetAddress address : InetAddress.getAllByName(host)) {
+                if (!address.isLoopbackAddress()
+                        && NetworkInterface.getByInetAddress(address) == null) {
+                    return false;
+                }
             }
+            return true;
+        } catch (UnknownHostException _) {
+            return false;
         }
-        return true;
     }
 
     /** Returns the settings file, which may not exist. */

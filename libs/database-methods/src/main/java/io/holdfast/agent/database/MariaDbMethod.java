@@ -130,6 +130,8 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         return stored -> {
             stored.requireTrusted(RestoreUndoLog.UNTRUSTED_DUMP_MESSAGE);
             MariaDbClientRunner server = server(output);
+            ServerIdentity.requireOtherServer(
+                    stored, server.server(), () -> ServerIdentity.of(server, stored.monitor()));
             for (UUID killed : stored.killedRestores(home, output)) {
                 server.sql(
                         stored.monitor(),
@@ -168,6 +170,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             throws IOException {
         JobMonitor monitor = dump.monitor();
         dump.addNote("name", database);
+        ServerIdentity.of(server, monitor).noteIn(dump);
         dump.addNote("collation", server.collation(monitor, database));
         Optional<MariaDbBinlogs> logs = MariaDbBinlogs.of(server, database, monitor);
         if (logs.isPresent()) {

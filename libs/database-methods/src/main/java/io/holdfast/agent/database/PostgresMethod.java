@@ -58,6 +58,16 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         return stored -> {
             stored.requireTrusted(RestoreUndoLog.UNTRUSTED_DUMP_MESSAGE);
             DatabaseConnectionConfig server = DatabaseConnectionConfig.of(home, name(), output);
+            ServerIdentity.requireOtherServer(
+                    stored,
+                    server,
+                    () ->
+                            ServerIdentity.of(
+                                    PgClientRunner.connect(
+                                            server,
+                                            stored.monitor(),
+                                            PgClientRunner.MAINTENANCE_DATABASES),
+                                    stored.monitor()));
             for (UUID killed : stored.killedRestores(home, output)) {
                 PgClientRunner postgres =
                         PgClientRunner.connect(
@@ -92,6 +102,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         if (!new PgDatabaseAdmin(postgres, database).exists(dump.monitor())) {
             throw new JobFailed("There is no database " + database + " on this PostgreSQL server");
         }
+        ServerIdentity.of(postgres, dump.monitor()).noteIn(dump);
         PgDumpArchive.backUp(postgres, database, dump);
         PgDatabaseSettings.backUp(postgres, database, dump);
         PgRoles.backUp(postgres, database, dump);
