@@ -423,6 +423,11 @@ public final class JobMonitor {
         omissions.clear();
     }
 
+    /** Resets {@link #warnings} to its value before a pass that is to be repeated. */
+    public void forgetWarningsAfter(int kept) {
+        warnings.set(kept);
+    }
+
     /** Returns the number of files backed up or restored so far. */
     public long files() {
         return files.sum();

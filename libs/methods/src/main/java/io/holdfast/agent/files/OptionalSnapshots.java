@@ -57,15 +57,17 @@ final class OptionalSnapshots {
             Optional<SnapshotView> view = views.build(spec, source, subvolumes, volumes, monitor);
             if (view.isPresent()) {
                 cleanup.register(view.get()::close);
+                int warnings = monitor.warnings();
                 try {
                     return jobs.apply(then).run(source, view.get());
                 } catch (IOException e) {
                     if (view.get().isIntact()) {
                         throw e;
                     }
+                    monitor.forgetWarningsAfter(warnings);
                     monitor.say(
                             "LVM",
-                            "a snapshot has overflowed, so the files are read again without one");
+                            "a snapshot has overflowed, so the files are read again without one. The warnings of the first reading no longer hold");
                 }
             }
         }

@@ -70,6 +70,7 @@ class OptionalSnapshotsTest {
 
     @Test
     void afterAnOverflowTheBackupHasAllLiveFilesAndNothingOfTheSnapshot() throws Exception {
+        monitor.warn("of a hook");
         BackupJob.Result backup =
                 backUp(
                         () -> {
@@ -80,6 +81,7 @@ class OptionalSnapshotsTest {
 
         assertThat(log).anyMatch(line -> line.contains("read again"));
         assertThat(monitor.leftOut()).isZero();
+        assertThat(monitor.warnings()).as("only that from before the snapshot").isOne();
         assertRestores(backup, live);
     }
 
