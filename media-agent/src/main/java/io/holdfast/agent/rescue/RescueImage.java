@@ -29,9 +29,16 @@ final class RescueImage {
     private static final Path LAYOUT = Path.of("/var/lib/rear/layout/disklayout.conf");
     private static final Duration SILENCE_LIMIT = Duration.ofHours(1);
 
-    /** Unmounts its arguments up to {@code --}, and runs the rest. */
-    private static final String UNMOUNT_SCRIPT =
-            "until [ \"$1\" = -- ]; do umount -l \"$1\"; shift; done; shift; exec \"$@\"";
+    /** ReaR after 2.9 reads settings only below a few folders of the system, and only if their owner alone can write them. */
+    private static final Path TRUSTED_SETTINGS = Path.of("/etc/rear");
+
+    /** Shows a copy of the folder $1 at $2, unmounts the further arguments up to {@code --}, and runs the rest. */
+    private static final String MOUNT_SCRIPT =
+            """
+            mkdir -p "$2"; mount -n -t tmpfs -o mode=700 holdfast "$2"
+            cp -RL "$1/." "$2"; chmod -R go-w "$2"; shift 2
+            until [ "$1" = -- ]; do umount -l "$1"; shift; done; shift; exec "$@"
+            """;
 
     private final Path folder;
     private final Path settings;
@@ -75,28 +82,30 @@ final class RescueImage {
     }
 
     private ExternalProgram rear(Path scratch) throws IOException {
-        ExternalProgram rear = ExternalProgram.of("rear", "-c", settings.toString());
+        Path program;
         try {
-            var _ = rear.executable();
+            program = ExternalProgram.of("rear").executable();
         } catch (JobFailed e) {
             throw new JobFailed(
                     "Relax-and-Recover is not installed on this client. Install its package rear");
         }
         // ReaR takes the first mount of each disk for its own, so it must not see a bind mount
         // before that.
-        List<String> hidden =
-                MountTable.read().bindMountsListedFirst().stream().map(Path::toString).toList();
-        if (!hidden.isEmpty()) {
-            rear =
-                    ExternalProgram.of(
-                                    "rear",
-                                    List.of("unshare", "--mount", "sh", "-ec", UNMOUNT_SCRIPT, "-"))
-                            .and(hidden)
-                            .and("--", rear.executable().toString(), "-c", settings.toString());
-        }
-        return rear.withEnv("TMPDIR", scratch.toString())
+        return withOwnMounts(settings, TRUSTED_SETTINGS, MountTable.read().bindMountsListedFirst())
+                .and(program.toString(), "-c", TRUSTED_SETTINGS.toString())
+                .withEnv("HOLDFAST_ISO_DIR", image.resolveSibling("").toString())
+                .withEnv("TMPDIR", scratch.toString())
                 .withEnv("HOME", "/root")
                 .silentFor(SILENCE_LIMIT);
+    }
+
+    /** Returns the start of a command that alone sees a copy of the settings in another folder, and does not see some mounts. */
+    static ExternalProgram withOwnMounts(Path settings, Path shownAt, List<Path> hidden) {
+        return ExternalProgram.of(
+                        "rear", List.of("unshare", "--mount", "sh", "-ec", MOUNT_SCRIPT, "-"))
+                .and(settings.toString(), shownAt.toString())
+                .and(hidden.stream().map(Path::toString).toList())
+                .and("--");
     }
 
     private boolean isCurrent(ExternalProgram rear, JobMonitor monitor) throws IOException {
