@@ -257,7 +257,7 @@ class GuestRecoveryIT extends LibvirtMachine {
                 .doesNotContain("nbd", "error_policy", ".sock");
     }
 
-    /** The private libvirt has a {@code /run} of its own, so its QEMU fails to connect, as one under AppArmor does. */
+    /** The private libvirt has a {@code /run} of its own, so its QEMU fails to connect, as one under SELinux does. */
     @Test
     void aGuestThatCannotReachTheAgentIsWrittenFirst() throws Exception {
         Backup backup = linux("walled", "", "");

@@ -108,7 +108,7 @@ public final class NbdServer implements AutoCloseable {
         return fetched.getFirst();
     }
 
-    /** Whether anybody has connected. AppArmor and SELinux keep QEMU from that by default. */
+    /** Whether anybody has connected. SELinux keeps QEMU from that by default. */
     public boolean wasReached() {
         return wasReached;
     }

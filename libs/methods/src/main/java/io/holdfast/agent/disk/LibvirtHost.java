@@ -199,6 +199,11 @@ final class LibvirtHost {
                 : OptionalInt.empty();
     }
 
+    /** Whether libvirt confines QEMU by AppArmor. */
+    boolean usesAppArmor() throws IOException {
+        return virsh("capabilities").contains("<model>apparmor</model>");
+    }
+
     /** How long a test waits for a guest's agent. */
     Duration bootTimeout() throws JobFailed {
         String seconds = settings.getOrDefault("boot-seconds", "180");
@@ -211,11 +216,17 @@ final class LibvirtHost {
     }
 
     /** Where the agent serves a guest's disks, as libvirt names it. The path has to fit a socket's address and a URI. */
-    Path serverSocket(String guest) {
-        return scratchFolder()
-                .filter(folder ->
-                        folder.toString().matches("/[\\w/.+-]{1," + MAX_SCRATCH_PATH_CHARS + "}"))
-                .orElse(STATE_FOLDER.resolve("qemu"))
+    Path serverSocket(String guest) throws IOException {
+        return (usesAppArmor()
+                        ? AppArmorRule.SOCKET_FOLDER
+                        : scratchFolder()
+                                .filter(folder ->
+                                        folder.toString()
+                                                .matches(
+                                                        "/[\\w/.+-]{1,"
+                                                                + MAX_SCRATCH_PATH_CHARS
+                                                                + "}"))
+                                .orElse(STATE_FOLDER.resolve("qemu")))
                 .resolve(
                         "holdfast-"
                                 + Sha256.hex(settingsFile + "\n" + guest).substring(0, 16)

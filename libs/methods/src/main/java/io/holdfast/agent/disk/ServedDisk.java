@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
  */
 record ServedDisk(UUID piece, int number, Path socket) {
     static final String UNREACHED =
-            "the guest does not start from its backup, as under AppArmor or SELinux, so its disks are written first: ";
+            "the guest does not start from its backup, as under SELinux, so its disks are written first: ";
 
     private static final Pattern URI_FORM =
             Pattern.compile(
@@ -54,6 +54,9 @@ record ServedDisk(UUID piece, int number, Path socket) {
     /** Starts to serve all disks of a backup. */
     static NbdServer serveAll(LibvirtHost host, StoredDump stored, Path socket, JobMonitor progress)
             throws IOException {
+        if (host.usesAppArmor()) {
+            AppArmorRule.OF_HOST.install(stored.monitor());
+        }
         Map<String, StoredImage> exports = new HashMap<>();
         List<String> disks = GuestRestore.diskNames(stored);
         for (int number = 0; number < disks.size(); number++) {
