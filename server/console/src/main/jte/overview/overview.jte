@@ -1,3 +1,4 @@
+@import io.holdfast.web.page.PageText
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageFormat
@@ -15,7 +16,7 @@
   </div>
 </div>
 <div id="figures" data-live>
-  @for(var why : model.errors())<p class="notice warn">@template.kit.i("unknown")<span>A part of this page is missing. ${why}</span></p>@endfor
+  @for(var why : model.errors())<p class="notice warn">@template.kit.i("unknown")<span>A part of this page is missing. ${PageText.of(why)}</span></p>@endfor
   <div class="figures block">
     @for(var figure : model.figures())
       <a href="${figure.link()}"><span class="label">${figure.label()}</span><b>${figure.value()} <small>${figure.unit()}</small></b><span class="${figure.tone()}">@if(!figure.tone().equals("soft"))@template.kit.tone(figure.tone())@endif ${figure.note()}</span></a>

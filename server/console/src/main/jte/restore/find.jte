@@ -1,3 +1,4 @@
+@import io.holdfast.web.page.PageText
 @import io.holdfast.node.api.*
 @import io.holdfast.node.console.*
 @import io.holdfast.web.page.PageLinks
@@ -28,7 +29,7 @@
       <%-- When nobody indexes any more the live part is gone, and the page loads anew. --%>
       !{boolean indexing = !found.gapsOf(FoundView.Cause.INDEXING).isEmpty();}
       <div class="notice warn" id="${indexing ? "indexing" : "gaps"}" data-live="${indexing ? "5" : null}">@template.kit.i("warn")<div><b>Not everything was searched.</b> <a href="${visit.pathAndQuery()}">Search again</a>
-        @for(var gap : found.gaps().stream().limit(RestoreJobPageModel.ROWS_PER_PAGE).toList())<p class="space"><a href="${PageLinks.to("/restore", "client", gap.client())}">${gap.client()}</a>: ${gap.message()}.</p>@endfor
+        @for(var gap : found.gaps().stream().limit(RestoreJobPageModel.ROWS_PER_PAGE).toList())<p class="space"><a href="${PageLinks.to("/restore", "client", gap.client())}">${gap.client()}</a>: ${PageText.of(gap.message())}.</p>@endfor
         @if(found.gaps().size() > RestoreJobPageModel.ROWS_PER_PAGE)<p class="space">The command below names ${found.gaps().size() - RestoreJobPageModel.ROWS_PER_PAGE} more.</p>@endif</div></div>
     @endif
     @if(found.hits().isEmpty())

@@ -53,13 +53,13 @@ class OtherClientIT {
                 cluster.local(44) + ":6543?READ:piece:" + piece,
                 cluster.local(23) + ":3456?WRITE:from:d0?" + target
             };
-            assertThat(cluster.says(3, job)).contains("--share-backup");
-            assertThat(
-                            cluster.says(
-                                    2,
-                                    Stream.concat(Stream.of(job), Stream.of("--share-backup"))
-                                            .toArray(String[]::new)))
-                    .contains("A passphrase is needed");
+            CliDriver.Result partByJob = holdfast.execute(job);
+            assertThat(partByJob.exit()).isEqualTo(3);
+            assertThat(partByJob.err()).contains("--share-backup");
+            String[] accepted =
+                    Stream.concat(Stream.of(job), Stream.of("--share-backup"))
+                            .toArray(String[]::new);
+            assertThat(holdfast.execute(accepted).err()).contains("A passphrase is needed");
             assertThat(target).doesNotExist();
 
             JobView given =
