@@ -185,7 +185,7 @@ public record FoundGuests(
                         Maps.transformValues(statesByName, GuestState::name))
                 .withOptional(
                         Maps.transformValues(
-                                Maps.filterKeys(idsByName, statesByName::containsKey),
+                                Maps.filterKeys(idsByName, statesByName.keySet()::contains),
                                 UUID::toString));
     }
 
