@@ -53,7 +53,17 @@ public interface PlanApi {
             boolean lastClean,
             boolean trusted,
             @Nullable String reason,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean noUndo) {}
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean noUndo) {
+        public RunMode mode() {
+            if (to != null) {
+                return RunMode.MOVE;
+            }
+            if (test) {
+                return RunMode.TEST;
+            }
+            return atMicros != null || lastClean ? RunMode.REWIND : RunMode.RECOVER;
+        }
+    }
 
     /** What to do with a run. */
     enum PlanAction {

@@ -190,14 +190,18 @@ public record PlanRun(
         return request.id();
     }
 
+    public RunMode mode() {
+        return request.mode();
+    }
+
     /** Whether it is neither a test nor a dry run. */
     public boolean changesClients() {
-        return !request.test() && !request.dryRun();
+        return mode() != RunMode.TEST && !request.dryRun();
     }
 
     /** {@code run}, {@code test} or {@code dry run}. */
     public String noun() {
-        return request.test() ? "test" : request.dryRun() ? "dry run" : "run";
+        return mode() == RunMode.TEST ? "test" : request.dryRun() ? "dry run" : "run";
     }
 
     public List<UUID> clients() {

@@ -4,6 +4,7 @@ import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Kind;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.node.api.RunMode;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import java.util.ArrayList;
@@ -57,7 +58,7 @@ final class PlanAdvice {
     }
 
     private static void addAfterRecovery(PlanRun run, List<String> lines) {
-        boolean isMove = run.request().to() != null;
+        boolean isMove = run.mode() == RunMode.MOVE;
         if (isMove) {
             addClientsWithout(
                     run,

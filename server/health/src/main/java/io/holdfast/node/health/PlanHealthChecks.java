@@ -1,6 +1,7 @@
 package io.holdfast.node.health;
 
 import io.holdfast.node.api.PlanRun;
+import io.holdfast.node.api.RunMode;
 import io.holdfast.node.api.WarmCopyView;
 import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.node.plans.RunStore;
@@ -35,7 +36,7 @@ public final class PlanHealthChecks {
                                 "The run of plan %s has stopped. %s"
                                         .formatted(plan, firstFailure(run)),
                                 "holdfast plan runs " + run.id()));
-            } else if (run.request().test()
+            } else if (run.mode() == RunMode.TEST
                     && run.state().hasEnded()
                     && run.state() != PlanRun.State.CANCELLED
                     && tested.add(plan)

@@ -2,6 +2,7 @@ package io.holdfast.node.plans;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.PlanRun;
+import io.holdfast.node.api.RunMode;
 import io.holdfast.node.jobs.LateBackup;
 import io.holdfast.node.jobs.LateBackupAdvice;
 import io.holdfast.node.jobs.LateBackupHolds;
@@ -25,10 +26,10 @@ public final class LateBackupGuard {
     public static void check(ClusterState state, PlanRun run, Predicate<UUID> isWalUnlisted) {
         List<PlanRun.Task> takeovers =
                 run.tasks().stream()
-                        .filter(task -> !run.request().test() && isTakeover(state, task))
+                        .filter(task -> run.mode() != RunMode.TEST && isTakeover(state, task))
                         .toList();
         for (PlanRun.Task task : takeovers) {
-            if (run.request().to() != null
+            if (run.mode() == RunMode.MOVE
                     && WalSource.isBase(task.subject())
                     && isWalUnlisted.test(clientOf(task))) {
                 throw ApiException.unavailable(
@@ -41,7 +42,7 @@ public final class LateBackupGuard {
                 LateBackupHolds.unreleased(state).stream()
                         // What a move has left behind is known and held, and must not delay a
                         // recovery.
-                        .filter(late -> !late.byMove() || run.request().to() != null)
+                        .filter(late -> !late.byMove() || run.mode() == RunMode.MOVE)
                         .filter(late -> takeovers.stream().anyMatch(task -> replaces(task, late)))
                         .toList();
         List<LateBackupAdvice> advice = LateBackupAdvice.of(state, passedOver);

@@ -7,6 +7,7 @@ import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.node.api.RunMode;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
@@ -270,7 +271,7 @@ public final class PlanRunner implements Runnable {
 
     /** Production must not be stopped for a restore that will be refused, as for a mistyped time. */
     private static void requireBackupsBeforeStop(PlanContext context, PlanRun run) {
-        boolean isMove = run.request().to() != null;
+        boolean isMove = run.mode() == RunMode.MOVE;
         if (!isMove && run.tasks().stream().noneMatch(task -> task.kind().stops())) {
             return;
         }
@@ -330,7 +331,7 @@ public final class PlanRunner implements Runnable {
                         .toList();
         for (RunStore.Stored rival : rivals) {
             PlanRun other = rival.run();
-            boolean yields = other.request().test() || other.state() == PlanRun.State.STOPPED;
+            boolean yields = other.mode() == RunMode.TEST || other.state() == PlanRun.State.STOPPED;
             if (!(run.changesClients() && yields)
                     && inEpochOf(queries.state(), other).isPresent()) {
                 throw ApiException.refused(

@@ -5,8 +5,10 @@ import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.node.api.RunMode;
 import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.plans.SourceRestores.Purpose;
 import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
@@ -26,12 +28,6 @@ import java.util.stream.Collectors;
 
 /** Turns the ended job of a restore task into its result, with the age of the data and what the operator must know of it. */
 record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, JobRecord job) {
-    /** Whether the run only compares a source with its target. */
-    static boolean isPreview(PlanRun run, String source) {
-        return run.request().dryRun()
-                || (run.request().test() && !SourceRestores.isTestable(source));
-    }
-
     /** @param history the client's backups */
     TaskResult result(Supplier<List<CatalogRecord>> history) {
         if (job.reason() == EndReason.TARGET_IN_USE) {
@@ -66,7 +62,7 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
 
     private String overwriteCommand() {
         String source = task.subject();
-        if (run.request().test()) {
+        if (run.mode() == RunMode.TEST) {
             return "client warm " + client.name() + " --overwrite";
         }
         return "restore %s:%s --target %2$s --overwrite%s"
@@ -90,7 +86,7 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
     }
 
     private String caveat(CatalogRecord backup, List<CatalogRecord> backups) {
-        if (run.request().test() && !SourceRestores.isClean(state, client)) {
+        if (run.mode() == RunMode.TEST && !SourceRestores.isClean(state, client)) {
             return "The newest backup is suspect or bad, so a run needs --last-clean. ";
         }
         if (hasIncompleteSince(backup, backups)) {
@@ -108,7 +104,9 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
                                             .collect(Collectors.joining(", "))));
         }
         boolean isWarm = client.view().warm() && SourceRestores.isWarmable(task.subject());
-        return run.request().test() && isPreview(run, task.subject()) && !isWarm
+        return run.mode() == RunMode.TEST
+                        && Purpose.of(run, task.subject()) == Purpose.PREVIEW
+                        && !isWarm
                 ? "It is not warm, so it was only compared, and a run takes longer. "
                 : "";
     }

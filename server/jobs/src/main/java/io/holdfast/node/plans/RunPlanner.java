@@ -6,6 +6,7 @@ import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Kind;
 import io.holdfast.node.api.PlanRun.Task;
+import io.holdfast.node.api.RunMode;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
@@ -35,6 +36,7 @@ public final class RunPlanner {
     private final StateQueries queries;
     private final PlanResource plan;
     private final PlanApi.PlanStart request;
+    private final RunMode mode;
     private final Moment now;
     private final Site site;
     private final Map<PlanStep, List<Plans.Target>> targets = new LinkedHashMap<>();
@@ -46,10 +48,13 @@ public final class RunPlanner {
         this.now = now;
         this.plan = Plans.require(queries, request.plan());
         this.request = request;
+        this.mode = request.mode();
         this.site =
-                request.test()
-                        ? queries.activeSite().peer()
-                        : request.to() == null ? queries.activeSite() : Site.ofWord(request.to());
+                switch (mode) {
+                    case RECOVER, REWIND -> queries.activeSite();
+                    case MOVE -> Site.ofWord(Objects.requireNonNull(request.to()));
+                    case TEST -> queries.activeSite().peer();
+                };
         plan.steps().forEach(step -> targets.put(step, Plans.targets(queries, step)));
     }
 
@@ -58,18 +63,14 @@ public final class RunPlanner {
             StateQueries queries, PlanApi.PlanStart request, String by, Moment now) {
         if (request.to() != null
                 && (request.test()
-                        || choosesBackup(request)
+                        || request.atMicros() != null
+                        || request.lastClean()
                         || Site.ofWord(request.to()) == Site.WITNESS)) {
             throw ApiException.usage(
                     "A move goes to local or dr, with the newest data",
                     "Do not combine --to with a test, --at or --last-clean");
         }
         return new RunPlanner(queries, request, now).build(by);
-    }
-
-    /** Whether the operator asks for earlier data, which replaces that of a machine in service too. */
-    static boolean choosesBackup(PlanApi.PlanStart request) {
-        return request.atMicros() != null || request.lastClean();
     }
 
     /** Whether a machine has the current data of a whole source. */
@@ -80,25 +81,18 @@ public final class RunPlanner {
     }
 
     private PlanRun build(String by) {
-        if (request.to() != null) {
-            addMove();
-        } else if (choosesBackup(request) && !request.test()) {
-            addHooksInReverse(Kind.STOP, this::machineOf, this::isInService);
-            addHooksInReverse(Kind.SHUTDOWN, this::machineOf, this::isInService);
-        } else if (!request.test()
-                && site == Site.LOCAL
-                && allTargets().allMatch(this::isInService)
-                && !mayBeStopped()) {
-            throw ApiException.refused(
-                    "Plan "
-                            + plan.name()
-                            + " has nothing to recover: local is active, and its machines are in service",
-                    "To try it: holdfast plan test %s. To go back in time, add --at or --last-clean"
-                            .formatted(plan.name()));
+        switch (mode) {
+            case RECOVER -> requireSomethingToRecover();
+            case REWIND -> {
+                addHooksInReverse(Kind.STOP, this::machineOf, this::isInService);
+                addHooksInReverse(Kind.SHUTDOWN, this::machineOf, this::isInService);
+            }
+            case MOVE -> addMove();
+            case TEST -> {}
         }
         targets.forEach(this::addStep);
-        if (!request.test() && !request.dryRun()) {
-            if (request.to() != null) {
+        if (mode != RunMode.TEST && !request.dryRun()) {
+            if (mode == RunMode.MOVE) {
                 addSearchForLateWrites();
             }
             clients().stream()
@@ -137,6 +131,16 @@ public final class RunPlanner {
                 tasks);
     }
 
+    private void requireSomethingToRecover() {
+        if (site == Site.LOCAL && allTargets().allMatch(this::isInService) && !mayBeStopped()) {
+            throw ApiException.refused(
+                    "Plan %s has nothing to recover: local is active, and its machines are in service"
+                            .formatted(plan.name()),
+                    "To try it: holdfast plan test %s. To go back in time, add --at or --last-clean"
+                            .formatted(plan.name()));
+        }
+    }
+
     /** Whether the plan's last run has not completed, so that its applications may need their start. */
     private boolean mayBeStopped() {
         return RunStore.all(queries.state()).stream()
@@ -168,7 +172,9 @@ public final class RunPlanner {
 
     /** A client without a stand-in has only its own machine. A test names the missing stand-in, and fails there. */
     private Site machineOf(Client client) {
-        return request.test() ? site : MachinesInService.addressedMachine(client.view(), site);
+        return mode == RunMode.TEST
+                ? site
+                : MachinesInService.addressedMachine(client.view(), site);
     }
 
     private boolean isInService(Plans.Target target) {
@@ -309,19 +315,19 @@ public final class RunPlanner {
             Stream.concat(
                             target.sources().stream()
                                     .filter(source ->
-                                            SourceRestores.isGuest(source) && !request.test()),
+                                            SourceRestores.isGuest(source) && mode != RunMode.TEST),
                             step.start().stream())
                     .forEach(subject -> add(Kind.START, client, machine, subject, step.timeout()));
             step.check()
                     .filter(check ->
-                            !request.test()
+                            mode != RunMode.TEST
                                     || PlanStep.Check.parse(check) instanceof PlanStep.Check.Hook)
                     .ifPresent(check -> add(Kind.CHECK, client, machine, check, step.timeout()));
         }
         endStage(
                 step.name(),
                 members.stream()
-                        .filter(_ -> request.to() == null && !request.dryRun())
+                        .filter(_ -> mode != RunMode.MOVE && !request.dryRun())
                         .flatMap(target -> queries.policy(target.client()).rto().stream())
                         .map(Duration::toSeconds)
                         .min(Long::compare)
@@ -333,10 +339,8 @@ public final class RunPlanner {
         boolean isEarly =
                 !stages.isEmpty()
                         && machine == Site.DR
-                        && request.to() == null
-                        && !request.test()
+                        && mode == RunMode.RECOVER
                         && !request.dryRun()
-                        && !choosesBackup(request)
                         && new WarmCopies(queries, client, now.micros()).holdsBackup(source);
         boolean isGuest = SourceRestores.isGuest(source);
         if (isEarly && isGuest) {

@@ -8,6 +8,7 @@ import io.holdfast.node.api.PlanRun.Kind;
 import io.holdfast.node.api.PlanRun.State;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.node.api.RunMode;
 import io.holdfast.standard.Epoch;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -80,7 +81,7 @@ public final class RunRules {
         boolean hasWarnings =
                 has(run, TaskState.WARNING)
                         || has(run, TaskState.SKIPPED)
-                        || (run.request().test()
+                        || (run.mode() == RunMode.TEST
                                 && IntStream.range(0, run.stages().size())
                                         .anyMatch(run::missesRto));
         return run.with(

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.type.TypeReference;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
+import io.holdfast.node.api.RunMode;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateResources;
@@ -98,7 +99,7 @@ public final class RunStore {
         return all(state).stream()
                 .map(Stored::run)
                 .filter(run ->
-                        run.request().test()
+                        run.mode() == RunMode.TEST
                                 && run.request().plan().equals(plan)
                                 && run.state() != PlanRun.State.CANCELLED);
     }

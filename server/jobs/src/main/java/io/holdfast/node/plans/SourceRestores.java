@@ -1,5 +1,6 @@
 package io.holdfast.node.plans;
 
+import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.BackupMarks;
@@ -40,7 +41,15 @@ final class SourceRestores {
         /** The dry run of {@link #RECOVER}. */
         PREVIEW,
         /** Starts the data in isolation, for a source that {@link #isTestable}. */
-        TEST
+        TEST;
+
+        /** The purpose of a run's restore. A test only previews what cannot be started in isolation. */
+        static Purpose of(PlanRun run, String source) {
+            if (run.changesClients()) {
+                return RECOVER;
+            }
+            return !run.request().dryRun() && isTestable(source) ? TEST : PREVIEW;
+        }
     }
 
     /**

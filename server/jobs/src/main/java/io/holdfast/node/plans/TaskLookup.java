@@ -13,6 +13,7 @@ import io.holdfast.node.api.RestorePointApi.Refusal;
 import io.holdfast.node.api.RestorePointApi.Resolution;
 import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.api.RestorePointApi.Wish;
+import io.holdfast.node.api.RunMode;
 import io.holdfast.node.api.resolve.RestorePointResolver;
 import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.ClusterHistory;
@@ -166,7 +167,7 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
         Long at = run.request().atMicros();
         boolean isPast = at != null && at < run.started().micros();
         boolean skips =
-                run.request().lastClean() || run.request().test() || task.kind() == Kind.WARM;
+                run.request().lastClean() || run.mode() == RunMode.TEST || task.kind() == Kind.WARM;
         return new Wish(
                 client.name(),
                 task.subject(),

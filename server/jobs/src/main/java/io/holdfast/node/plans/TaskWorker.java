@@ -14,12 +14,14 @@ import io.holdfast.node.api.PlanRun.Kind;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.RunMode;
 import io.holdfast.node.jobs.ClusterHistory;
 import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.LateBackup;
 import io.holdfast.node.jobs.LateBackupHolds;
 import io.holdfast.node.jobs.UndoPlanner;
+import io.holdfast.node.plans.RestoreRules.Standing;
 import io.holdfast.node.plans.SourceRestores.Purpose;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
@@ -275,21 +277,20 @@ final class TaskWorker {
 
     // Restores
 
-    private boolean isReplicated(Client client) {
-        return MachinesInService.of(context.stateStore().state(), client.id())
-                .isReplicated(task.subject());
-    }
-
-    private boolean needsNoRestore(Client client) {
-        return isReplicated(client)
-                || RunPlanner.isInService(
-                        context.stateStore().state(), client, task.subject(), machine);
+    private Standing standing(Client client) {
+        ClusterState state = context.stateStore().state();
+        if (MachinesInService.of(state, client.id()).isReplicated(task.subject())) {
+            return Standing.REPLICATED;
+        }
+        return RunPlanner.isInService(state, client, task.subject(), machine)
+                ? Standing.IN_SERVICE
+                : Standing.OUTDATED;
     }
 
     private TaskResult warm(Client client) throws InterruptedException {
         if (job().isEmpty()) {
             Optional<RecoveryPoint> point = lookup.resolve(client).point();
-            if (needsNoRestore(client) || point.isEmpty()) {
+            if (standing(client) != Standing.OUTDATED || point.isEmpty()) {
                 return TaskResult.done("There is nothing to apply in advance");
             }
             // An original has outdated data of its own, while that on a stand-in is unexpected.
@@ -305,40 +306,38 @@ final class TaskWorker {
     }
 
     private TaskResult restore(Client client) throws InterruptedException {
-        String source = task.subject();
-        if (job().isEmpty()) {
-            if (needsNoRestore(client) && !RunPlanner.choosesBackup(run.request())) {
-                confirm(client);
-                return run.request().test() && !isReplicated(client)
-                        ? TaskResult.failed("Not tested: this machine is in service")
-                        : TaskResult.done("Not restored: this machine has the current data");
-            }
-            if (MachineFiles.areIn(source) && isReplicated(client)) {
-                return TaskResult.done("Not restored: this machine keeps its own");
-            }
-            if (MachineFiles.areIn(source)
-                    && (!needsNoRestore(client)
-                            || !BackupFacts.of(lookup.require(client).backup()).isOf(machine))) {
-                return MachineFiles.refusal(client.name(), source);
-            }
-            if (run.request().to() == null
-                    && !run.request().test()
-                    && !needsNoRestore(client)
-                    && lookup.replacesLiveMachine(client)) {
-                return TaskResult.failed(
-                        "Its machine at %s is in service and still answers, so it may have newer data. Skip this to leave it there, or shut that machine off and retry. To move it without loss: holdfast plan run %s --to %s"
-                                .formatted(
-                                        machine.peer().word(),
-                                        run.request().plan(),
-                                        machine.word()));
-            }
-            open(
-                    client,
-                    lookup.require(client),
-                    RestoreReport.isPreview(run, source)
-                            ? Purpose.PREVIEW
-                            : run.request().test() ? Purpose.TEST : Purpose.RECOVER);
+        if (job().isPresent()) {
+            return awaitRestore(client);
         }
+        String source = task.subject();
+        return switch (RestoreRules.decide(
+                run.mode(),
+                source,
+                standing(client),
+                () -> BackupFacts.of(lookup.require(client).backup()).isOf(machine),
+                () -> lookup.replacesLiveMachine(client))) {
+            case RESTORE -> {
+                open(client, lookup.require(client), Purpose.of(run, source));
+                yield awaitRestore(client);
+            }
+            case KEEP -> {
+                confirm(client);
+                yield TaskResult.done("Not restored: this machine has the current data");
+            }
+            case UNTESTABLE -> TaskResult.failed("Not tested: this machine is in service");
+            case KEEP_OWN_FILES -> TaskResult.done("Not restored: this machine keeps its own");
+            case FOREIGN_FILES -> MachineFiles.refusal(client.name(), source);
+            case OTHER_MACHINE_RUNS ->
+                    TaskResult.failed(
+                            "Its machine at %s is in service and still answers, so it may have newer data. Skip this to leave it there, or shut that machine off and retry. To move it without loss: holdfast plan run %s --to %s"
+                                    .formatted(
+                                            machine.peer().word(),
+                                            run.request().plan(),
+                                            machine.word()));
+        };
+    }
+
+    private TaskResult awaitRestore(Client client) throws InterruptedException {
         JobRecord job = awaitJob();
         if (job.state().isComplete()) {
             confirm(client);
@@ -360,7 +359,7 @@ final class TaskWorker {
             spec = SourceRestores.trusted(spec);
         }
         // A move has checked its copies before it stopped anything.
-        if (run.request().to() == null && !needsNoRestore(client)) {
+        if (run.mode() != RunMode.MOVE && standing(client) == Standing.OUTDATED) {
             spec = SourceRestores.guarded(spec);
         }
         context.open(

@@ -5,10 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.node.api.BrowseApi.ChangeList;
 import io.holdfast.node.api.BrowseApi.PathChange;
 import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.node.api.RunMode;
+import io.holdfast.node.plans.RestoreRules.Standing;
+import io.holdfast.node.plans.RestoreRules.Verdict;
 import io.holdfast.standard.Micros;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PlanSafetyTest {
     @Test
@@ -18,6 +23,34 @@ class PlanSafetyTest {
                 .noneMatch(SourceRestores::isWarmable);
         assertThat(List.of("/etc/nginx", "/etcetera", "/srv/etc", "sqlite:///etc/a.db"))
                 .noneMatch(MachineFiles::areIn);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // mode, source, standing, the backup is this machine's, the other machine runs, verdict
+        "RECOVER, /srv, OUTDATED, false, false, RESTORE",
+        "RECOVER, /srv, OUTDATED, false, true, OTHER_MACHINE_RUNS",
+        "RECOVER, /srv, IN_SERVICE, true, true, KEEP",
+        "RECOVER, /etc, OUTDATED, true, false, FOREIGN_FILES",
+        "REWIND, /srv, IN_SERVICE, false, true, RESTORE",
+        "REWIND, /srv, OUTDATED, false, true, OTHER_MACHINE_RUNS",
+        "REWIND, /etc, IN_SERVICE, true, false, RESTORE",
+        "REWIND, /etc, IN_SERVICE, false, false, FOREIGN_FILES",
+        "REWIND, /etc, REPLICATED, true, false, KEEP_OWN_FILES",
+        "MOVE, /srv, OUTDATED, false, true, RESTORE",
+        "TEST, /srv, OUTDATED, false, true, RESTORE",
+        "TEST, /srv, IN_SERVICE, true, false, UNTESTABLE",
+        "TEST, /srv, REPLICATED, true, false, KEEP"
+    })
+    void eachModeReplacesOnlyWhatItMay(
+            RunMode mode,
+            String source,
+            Standing standing,
+            boolean isOwn,
+            boolean otherRuns,
+            Verdict verdict) {
+        assertThat(RestoreRules.decide(mode, source, standing, () -> isOwn, () -> otherRuns))
+                .isEqualTo(verdict);
     }
 
     @Test
