@@ -99,6 +99,7 @@ final class ApiWiring {
                         api,
                         stateStore,
                         controller,
+                        site.switchService,
                         services.survivors,
                         status,
                         services.rehearsals,

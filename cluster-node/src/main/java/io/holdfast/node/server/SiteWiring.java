@@ -31,6 +31,7 @@ final class SiteWiring {
     final LeaderBackgroundTasks leaderTasks;
     final GcCoordinator gc;
     final SiteStateMachineDriver controller;
+    final SiteSwitchService switchService;
 
     SiteWiring(
             NodeParts parts,
@@ -87,17 +88,6 @@ final class SiteWiring {
                         config.collection().grace(),
                         parts.own(ClockJumpDetector.start(config.data().resolve("clock"), clock)),
                         clock);
-        SiteSwitchService operations =
-                new SiteSwitchService(
-                        config.node(),
-                        config.listen().host(),
-                        core.site,
-                        stateStore,
-                        core.peerMonitor,
-                        core.switchSteps,
-                        leaderTasks,
-                        core.mbrFile::current,
-                        core.authority.driver());
         controller =
                 parts.own(
                         new SiteStateMachineDriver(
@@ -110,10 +100,19 @@ final class SiteWiring {
                                 core.peerMonitor,
                                 core.switchSteps,
                                 leaderTasks,
-                                operations,
                                 core.backoff,
                                 onFatal));
         core.authority.driver().bind(controller);
+        switchService =
+                new SiteSwitchService(
+                        config.node(),
+                        config.listen().host(),
+                        core.site,
+                        stateStore,
+                        core.peerMonitor,
+                        leaderTasks,
+                        core.mbrFile::current,
+                        controller);
     }
 
     /** Joins the cluster. The services must be built, since this node may lead at once. */
@@ -146,8 +145,10 @@ final class SiteWiring {
                                 new SiteRpcService(handler, core.incarnation, core.alarms),
                                 Set.of(PeerIdentity.NODE_ROLE))
                         .start());
-        controller.start(core.role);
-        parts.own(PostRecoveryFailover.start(config.data(), controller, core.peerMonitor));
+        switchService.start(core.role);
+        parts.own(
+                PostRecoveryFailover.start(
+                        config.data(), controller, switchService, core.peerMonitor));
         core.mbrFile.setWriteListener(next ->
                 controller.post(new SiteEvent.SitesChanged(core.files.machineConfig(next))));
         group.start(core.backoff);

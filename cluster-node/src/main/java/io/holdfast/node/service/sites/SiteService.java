@@ -24,6 +24,7 @@ import io.holdfast.node.service.resources.ResourceService;
 import io.holdfast.node.service.routing.LeaderRouter;
 import io.holdfast.node.service.status.StatusService;
 import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.site.SiteSwitchService;
 import io.holdfast.node.site.SurvivorMonitor;
 import io.holdfast.node.site.TopologyManager;
 import io.holdfast.node.state.ApiErrors;
@@ -48,6 +49,7 @@ public record SiteService(
         ResourceApi routedApi,
         RaftClusterStateStore stateStore,
         SiteStateMachineDriver siteDriver,
+        SiteSwitchService switchService,
         SurvivorMonitor survivors,
         StatusService status,
         RehearsalRunner rehearsals,
@@ -62,12 +64,12 @@ public record SiteService(
     @Override
     public PreflightView failoverPreflight() {
         router.wake();
-        return survivors.preflight(siteDriver::preflight).alsoSeen(status.unreachableServices());
+        return survivors.preflight(switchService::preflight).alsoSeen(status.unreachableServices());
     }
 
     @Override
     public FailoverView failover(Requests.Failover request) {
-        return survivors.withSurvivors(siteDriver.failover(request));
+        return survivors.withSurvivors(switchService.failover(request));
     }
 
     @Override
@@ -122,7 +124,7 @@ public record SiteService(
                                 request.operation(), leader, () -> leader.switchover(request)),
                 () -> {
                     requireNotReplayed(request);
-                    return survivors.withSurvivors(siteDriver.switchover(request));
+                    return survivors.withSurvivors(switchService.switchover(request));
                 });
     }
 
@@ -132,7 +134,7 @@ public record SiteService(
      */
     private void requireNotReplayed(Requests.Switchover request) {
         UUID operation = request.operation();
-        if (operation == null || siteDriver.switchProgress(operation).isPresent()) {
+        if (operation == null || switchService.switchProgress(operation).isPresent()) {
             return;
         }
         if (!stateStore.recordIfFirst(
@@ -150,7 +152,7 @@ public record SiteService(
         return (LeaderRouter.isForwarded()
                         ? Optional.<MoveView>empty()
                         : forwardedSwitchovers.progress(operation))
-                .or(() -> siteDriver.switchProgress(operation))
+                .or(() -> switchService.switchProgress(operation))
                 .orElseThrow(() ->
                         ApiException.notFound(
                                 "Node %s was not asked for a failover or switchover %s"

@@ -28,19 +28,19 @@ final class PeerPoller implements Runnable {
     private final ClusterStateStore stateStore;
     private final SiteDependencies.PeerReports peerReports;
     private final SiteDependencies.Services services;
-    private final SiteSwitchService switchService;
+    private final Runnable afterPoll;
 
     PeerPoller(
             SiteStateMachineDriver driver,
             ClusterStateStore stateStore,
             SiteDependencies.PeerReports peerReports,
             SiteDependencies.Services services,
-            SiteSwitchService switchService) {
+            Runnable afterPoll) {
         this.driver = driver;
         this.stateStore = stateStore;
         this.peerReports = peerReports;
         this.services = services;
-        this.switchService = switchService;
+        this.afterPoll = afterPoll;
     }
 
     @Override
@@ -57,7 +57,7 @@ final class PeerPoller implements Runnable {
                 if (driver.mayCommand() && stateStore.isLeader()) {
                     services.checkReplication(driver);
                 }
-                switchService.continueAloneIfWaived();
+                afterPoll.run();
                 if (driver.epoch().compareTo(driver.state().promise()) > 0) {
                     // Another node has presented this epoch, and the epoch guard has already
                     // accepted it.

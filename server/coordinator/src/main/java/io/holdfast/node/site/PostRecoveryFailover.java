@@ -36,15 +36,18 @@ public final class PostRecoveryFailover implements AutoCloseable {
 
     private final Path orderFile;
     private final SiteStateMachineDriver driver;
+    private final SiteSwitchService switchService;
     private final SiteDependencies.PeerReports peerReports;
     private final CountDownLatch closed = new CountDownLatch(1);
 
     private PostRecoveryFailover(
             Path orderFile,
             SiteStateMachineDriver driver,
+            SiteSwitchService switchService,
             SiteDependencies.PeerReports peerReports) {
         this.orderFile = orderFile;
         this.driver = driver;
+        this.switchService = switchService;
         this.peerReports = peerReports;
     }
 
@@ -83,10 +86,14 @@ public final class PostRecoveryFailover implements AutoCloseable {
 
     /** Executes the saved order, if there is one, on a separate thread. */
     public static PostRecoveryFailover start(
-            Path dataDir, SiteStateMachineDriver driver, SiteDependencies.PeerReports peerReports)
+            Path dataDir,
+            SiteStateMachineDriver driver,
+            SiteSwitchService switchService,
+            SiteDependencies.PeerReports peerReports)
             throws IOException {
         PostRecoveryFailover start =
-                new PostRecoveryFailover(dataDir.resolve(ORDER_FILE), driver, peerReports);
+                new PostRecoveryFailover(
+                        dataDir.resolve(ORDER_FILE), driver, switchService, peerReports);
         if (Files.exists(start.orderFile)) {
             JsonView order = Json.parse(Files.readString(start.orderFile)).view();
             Epoch above = Epoch.parse(order.string("above"));
@@ -132,7 +139,7 @@ public final class PostRecoveryFailover implements AutoCloseable {
 
     private void takeOver(Requests.Failover request, int attempt) {
         try {
-            LOG.warn("Recovered: active in epoch {}", driver.failover(request).epoch());
+            LOG.warn("Recovered: active in epoch {}", switchService.failover(request).epoch());
         } catch (ApiException e) {
             LOG.error(
                     "Takeover attempt {} of {} failed; a restart allows more attempts: {}",

@@ -2,6 +2,7 @@ package io.holdfast.node.site;
 
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.modeswitch.ReplicationState;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
@@ -40,6 +41,15 @@ public final class SiteDependencies {
             return membersAt(site).stream()
                     .filter(PeerMonitor.PeerStatus::reachable)
                     .flatMap(peer -> peer.description().stream());
+        }
+
+        /** Whether a site was seen active, with a leader, in an epoch. */
+        default boolean isServing(Site site, Epoch epoch) {
+            return answersAt(site)
+                    .anyMatch(node ->
+                            node.state().equals(SiteRole.ACTIVE.name())
+                                    && node.leader()
+                                    && node.epoch().equals(Optional.of(epoch)));
         }
 
         Optional<Long> lastContactMicros();

@@ -15,11 +15,6 @@ import io.holdfast.modeswitch.SiteStateMachineConfig;
 import io.holdfast.modeswitch.SiteStepResult;
 import io.holdfast.modeswitch.WriteAckRules;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.FailoverView;
-import io.holdfast.node.api.MoveView;
-import io.holdfast.node.api.PreflightView;
-import io.holdfast.node.api.Requests;
-import io.holdfast.node.api.SwitchoverView;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.state.ClusterStateStore;
 import io.holdfast.node.state.IdleBackoff;
@@ -91,7 +86,9 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     private final SiteDependencies.PeerReports peerReports;
     private final SiteDependencies.Steps switchSteps;
     private final SiteDependencies.Services services;
-    private final SiteSwitchService switchService;
+    private final SwitchCommands commands;
+    private final EpochCommitter epochCommitter;
+    private final SwitchoverDrain switchoverDrain;
     private final LinkedBlockingQueue<SiteEvent> events = new LinkedBlockingQueue<>();
     private final Map<String, CompletableFuture<Optional<Epoch>>> pendingPromises =
             new ConcurrentHashMap<>();
@@ -129,7 +126,6 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             SiteDependencies.PeerReports peerReports,
             SiteDependencies.Steps switchSteps,
             SiteDependencies.Services services,
-            SiteSwitchService switchService,
             IdleBackoff backoff,
             Consumer<String> onFatal) {
         this.onFatal = onFatal;
@@ -143,12 +139,36 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         this.peerReports = peerReports;
         this.switchSteps = switchSteps;
         this.services = services;
-        this.switchService = switchService;
         this.state = SiteState.booting(config);
+        this.commands = new SwitchCommands(config.self(), stateStore, this::state, this::epoch);
+        this.epochCommitter =
+                new EpochCommitter(
+                        config.self(),
+                        config.site(),
+                        cluster,
+                        stateStore,
+                        peerReports,
+                        switchSteps,
+                        commands);
+        this.switchoverDrain =
+                new SwitchoverDrain(
+                        config.self(),
+                        stateStore,
+                        services,
+                        commands::current,
+                        commands::recordStep);
     }
 
-    /** Starts from the persisted state. */
-    public void start(SiteRoleFile durable) {
+    SwitchCommands commands() {
+        return commands;
+    }
+
+    /**
+     * Starts from the persisted state.
+     *
+     * @param afterPoll runs after each poll of the other nodes
+     */
+    void start(SiteRoleFile durable, Runnable afterPoll) {
         SiteRole role =
                 switch (durable.role()) {
                     case "ACTIVE", "DRAINING" -> SiteRole.ACTIVE;
@@ -170,8 +190,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                         System.currentTimeMillis())); // unique per start, unlike a test's clock
         eventThread = Thread.ofPlatform().name("site-machine").start(this::runEventLoop);
         threads.start(
-                "peer-watch",
-                new PeerPoller(this, stateStore, peerReports, services, switchService));
+                "peer-watch", new PeerPoller(this, stateStore, peerReports, services, afterPoll));
     }
 
     // Current state
@@ -278,24 +297,6 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         return newest;
     }
 
-    // Operator commands
-
-    public PreflightView preflight() {
-        return switchService.preflight();
-    }
-
-    public FailoverView failover(Requests.Failover request) {
-        return switchService.failover(request);
-    }
-
-    public SwitchoverView switchover(Requests.Switchover request) {
-        return switchService.switchover(request);
-    }
-
-    public Optional<MoveView> switchProgress(UUID operation) {
-        return switchService.switchProgress(operation);
-    }
-
     // Events
 
     public void post(SiteEvent event) {
@@ -373,7 +374,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             }
             // Read before publishing the new state, so that a later command is not attributed to
             // this step.
-            RunningSiteSwitch command = switchService.currentCommand();
+            RunningSiteSwitch command = commands.current();
             SiteState before = state;
             SiteStepResult decision;
             String eventName = event.getClass().getSimpleName();
@@ -404,13 +405,13 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 } catch (StaleEpochException e) {
                     // A higher promise is on disk, and includes this one. The poller reports it.
                     LOG.warn("Effect {} is overtaken: {}", effect, e.getMessage());
-                    switchService.onFailed(command, effect.toString(), e);
+                    commands.onFailed(command, effect.toString(), e);
                 } catch (IOException | RuntimeException e) {
                     stopNode(effect, command, e);
                     return;
                 }
             }
-            switchService.onStep(command, before, state, event);
+            commands.onStep(command, before, state, event);
         }
     }
 
@@ -418,7 +419,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     private void stopNode(SiteEffect failed, @Nullable RunningSiteSwitch command, Exception cause) {
         state = SiteState.booting(config);
         pendingPromises.values().forEach(answer -> answer.completeExceptionally(cause));
-        switchService.onFailed(command, failed.toString(), cause);
+        commands.onFailed(command, failed.toString(), cause);
         if (!closed) { // closing interrupts a write
             LOG.error("Effect {} failed", failed, cause);
             onFatal.accept(
@@ -454,7 +455,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                             () -> {
                                 SiteDependencies.Steps.Logs read =
                                         switchSteps.readTails(epoch, members);
-                                switchService.recordStep("read tails", read.summary());
+                                commands.recordStep("read tails", read.summary());
                                 post(
                                         new SiteEvent.TailsRead(
                                                 epoch,
@@ -471,8 +472,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                             () -> {
                                 switchSteps.openLineage(
                                         lineageOf(epoch), epoch, config.ownQuorum());
-                                switchService.recordStep(
-                                        "open lineage", lineageOf(epoch).toString());
+                                commands.recordStep("open lineage", lineageOf(epoch).toString());
                                 post(new SiteEvent.LineageOpen(epoch));
                             });
             case SiteEffect.SeedLineage _ -> {
@@ -502,16 +502,16 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                     runBeforeBarrier(
                             "drain",
                             epoch,
-                            () -> switchService.switchoverDrain().drain(epoch),
+                            () -> switchoverDrain.drain(epoch),
                             new SiteEvent.Drained());
             case SiteEffect.AwaitBarrier(Epoch epoch) ->
                     runBeforeBarrier(
                             "barrier",
                             epoch,
-                            () -> switchService.switchoverDrain().awaitBarrier(epoch),
+                            () -> switchoverDrain.awaitBarrier(epoch),
                             new SiteEvent.BarrierReached());
             case SiteEffect.AbortDrain(Epoch epoch) ->
-                    runForSwitch("abort", () -> switchService.abortDrain(epoch));
+                    runForSwitch("abort", () -> epochCommitter.abortDrain(epoch));
             case SiteEffect.TakeBack(Epoch epoch, Epoch parent, String coordinator) ->
                     rollBackSwitchover(epoch, parent, coordinator);
             case SiteEffect.BeginReconcile(Epoch epoch) ->
@@ -541,7 +541,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                                     post(new SiteEvent.CaughtUp());
                                 }
                             });
-            case SiteEffect.Refuse(String reason) -> switchService.onRefused(command, reason);
+            case SiteEffect.Refuse(String reason) -> commands.onRefused(command, reason);
             case SiteEffect.Ignore ignored -> LOG.debug("Ignored: {}", ignored.reason());
             case SiteEffect.ChangeEpoch(
                             Epoch epoch,
@@ -613,7 +613,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                         post(step.run() ? done : new SiteEvent.BarrierTimeout());
                     } catch (RuntimeException e) {
                         LOG.warn("The switchover to {} is given up", epoch, e);
-                        switchService.onFailed(switchService.currentCommand(), name, e);
+                        commands.onFailed(commands.current(), name, e);
                         post(new SiteEvent.BarrierTimeout());
                     }
                 });
@@ -640,7 +640,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 LOG.error("Site {}: {} failed", config.site().word(), name, e);
                 reported.put(name, ErrorText.of(e));
                 if (onFailure == OnFailure.FAIL_SWITCH) {
-                    switchService.onFailed(switchService.currentCommand(), name, e);
+                    commands.onFailed(commands.current(), name, e);
                 }
             }
         };
@@ -697,7 +697,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         if (state.role() == SiteRole.DRAINING) {
             handOver(epoch, kind, coordinator);
         } else {
-            switchService.promote(epoch, kind);
+            epochCommitter.promote(epoch, kind);
         }
     }
 
@@ -706,7 +706,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             throws InterruptedException {
         while (!closed && isAttempting(epoch)) {
             try {
-                switchService.handOver(epoch, kind, coordinator);
+                epochCommitter.handOver(epoch, kind, coordinator);
                 return;
             } catch (IOException e) {
                 LOG.info("The handover to {} continues: {}", epoch, e.getMessage());
@@ -726,7 +726,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 "site-take-back",
                 () -> {
                     try {
-                        switchService.rollBackSwitchover(epoch, parent, coordinator);
+                        epochCommitter.rollBackSwitchover(epoch, parent, coordinator);
                     } catch (RuntimeException e) {
                         LOG.info("The switchover is not rolled back: {}", e.getMessage());
                     } finally {
@@ -748,7 +748,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         UUID operation = UUID.randomUUID();
         while (!closed && isAttempting(epoch)) {
             try {
-                switchService.changeEpoch(epoch, parent, kind, coordinator, operation);
+                epochCommitter.changeEpoch(epoch, parent, kind, coordinator, operation);
                 return;
             } catch (ApiException e) {
                 throwUnlessRetryable(e);
@@ -813,7 +813,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         if (eventThread != null) {
             eventThread.interrupt();
         }
-        switchService.close();
+        commands.close();
         threads.close();
         // The thread may be writing the role file, which must finish before this returns.
         if (eventThread != null && !eventThread.equals(Thread.currentThread())) {

@@ -53,7 +53,7 @@ class FailedEffectsTest {
 
     private static void failOver(FakeSite site) {
         var _ =
-                site.controller.failover(
+                site.operations.failover(
                         new Requests.Failover(true, "ada", "fire", UUID.randomUUID()));
     }
 

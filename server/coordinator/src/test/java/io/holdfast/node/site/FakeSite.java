@@ -108,17 +108,6 @@ public final class FakeSite
         sender =
                 new SiteAckSender(
                         config.self(), UUID.randomUUID(), promise, _ -> Optional.empty(), _ -> {});
-        operations =
-                new SiteSwitchService(
-                        config.self(),
-                        mbr.node(config.self()).orElseThrow().host(),
-                        config.site(),
-                        this,
-                        this,
-                        this,
-                        this,
-                        () -> this.mbr,
-                        () -> FakeSite.this.controller);
         controller =
                 new SiteStateMachineDriver(
                         config,
@@ -130,9 +119,18 @@ public final class FakeSite
                         this,
                         this,
                         this,
-                        operations,
                         new IdleBackoff(System::nanoTime, Timing.REAL),
                         fatal::add);
+        operations =
+                new SiteSwitchService(
+                        config.self(),
+                        mbr.node(config.self()).orElseThrow().host(),
+                        config.site(),
+                        this,
+                        this,
+                        this,
+                        () -> this.mbr,
+                        controller);
     }
 
     /** A site of one member in the two-node cluster of the worked example, with short times. */
@@ -149,7 +147,7 @@ public final class FakeSite
     }
 
     FakeSite start(SiteRole durable, Epoch epoch) {
-        controller.start(new SiteRoleFile(durable.name(), epoch, lineage));
+        operations.start(new SiteRoleFile(durable.name(), epoch, lineage));
         return this;
     }
 

@@ -211,7 +211,7 @@ class SiteControllerWitnessTest {
     void theLineageOfADurableRoleIsFoundAgain() throws Exception {
         FakeSite local = new FakeSite(temp, FakeSite.small(Site.LOCAL), TAKEN);
         site = local;
-        local.controller.start(
+        local.operations.start(
                 new SiteRoleFile("STANDBY", TAKEN, local.controller.lineageOf(FIRST)));
         local.awaitRole(SiteRole.STANDBY);
         assertThat(local.controller.state().lineage()).isEqualTo(FIRST);

@@ -79,7 +79,7 @@ class SiteStateMachineDriverTest {
     @Test
     void aFailoverPersistsBeforeItOpensAndOpensBeforeItCommands() throws Exception {
         FakeSite dr = standby();
-        FailoverView done = dr.controller.failover(failover(false));
+        FailoverView done = dr.operations.failover(failover(false));
         assertThat(done.epoch()).isEqualTo("2.dr");
         dr.awaitDid("replication ASYNC"); // told in a thread of its own
         assertThat(dr.did)
@@ -101,10 +101,10 @@ class SiteStateMachineDriverTest {
     void theSameOperationIsDoneOnce() throws Exception {
         FakeSite dr = standby();
         Requests.Failover once = failover(false);
-        assertThat(dr.controller.failover(once).epoch()).isEqualTo("2.dr");
-        assertThat(dr.controller.failover(once).epoch()).isEqualTo("2.dr");
+        assertThat(dr.operations.failover(once).epoch()).isEqualTo("2.dr");
+        assertThat(dr.operations.failover(once).epoch()).isEqualTo("2.dr");
         assertThat(dr.did).containsOnlyOnce("open 2.dr");
-        assertThatThrownBy(() -> dr.controller.failover(failover(false)))
+        assertThatThrownBy(() -> dr.operations.failover(failover(false)))
                 .isInstanceOf(ApiException.class)
                 .hasMessageContaining("ACTIVE already");
     }
@@ -113,13 +113,13 @@ class SiteStateMachineDriverTest {
     void aSiteThatAnswersNeedsForce() throws Exception {
         FakeSite dr = standby();
         dr.answers("l1", SiteRole.ACTIVE, FIRST, FIRST, true);
-        PreflightView before = dr.controller.preflight();
+        PreflightView before = dr.operations.preflight();
         assertThat(before.verdict()).isEqualTo(PreflightView.Verdict.NEEDS_FORCE);
-        assertThatThrownBy(() -> dr.controller.failover(failover(false)))
+        assertThatThrownBy(() -> dr.operations.failover(failover(false)))
                 .isInstanceOf(ApiException.class)
                 .hasMessageContaining("l1");
         assertThat(dr.controller.state().role()).isEqualTo(SiteRole.STANDBY);
-        assertThat(dr.controller.failover(failover(true)).epoch()).isEqualTo("2.dr");
+        assertThat(dr.operations.failover(failover(true)).epoch()).isEqualTo("2.dr");
     }
 
     /** Its address was changed, or it was moved to the other site: not even force helps. */
@@ -139,10 +139,10 @@ class SiteStateMachineDriverTest {
                         Map.of(Site.LOCAL, List.of(l1), Site.DR, List.of(other)),
                         Map.of(Site.LOCAL, List.of(l1, d1), Site.DR, List.of(other)))) {
             dr.mbr = with(dr.mbr, sites);
-            PreflightView before = dr.controller.preflight();
+            PreflightView before = dr.operations.preflight();
             assertThat(before.verdict()).isEqualTo(PreflightView.Verdict.REFUSED);
             for (boolean force : new boolean[] {false, true}) {
-                assertThatThrownBy(() -> dr.controller.failover(failover(force)))
+                assertThatThrownBy(() -> dr.operations.failover(failover(force)))
                         .isInstanceOf(ApiException.class)
                         .hasMessageContaining(
                                 "The MBR does not list node d1 at 127.50.4.4 under site dr");
@@ -151,7 +151,7 @@ class SiteStateMachineDriverTest {
         assertThat(dr.controller.state().role()).isEqualTo(SiteRole.STANDBY);
         assertThat(dr.did).noneMatch(d -> d.startsWith("promise") || d.startsWith("open"));
         dr.mbr = TestCluster.mbr();
-        assertThat(dr.controller.failover(failover(false)).epoch()).isEqualTo("2.dr");
+        assertThat(dr.operations.failover(failover(false)).epoch()).isEqualTo("2.dr");
     }
 
     private static NodeAddress at(NodeAddress node, String id, String host) {
@@ -177,7 +177,7 @@ class SiteStateMachineDriverTest {
     void aStepThatFailsIsToldToTheOperatorAndTheNextAttemptMaySucceed() throws Exception {
         FakeSite dr = standby();
         dr.noLineage = Optional.of(new IOException("the port is taken"));
-        assertThatThrownBy(() -> dr.controller.failover(failover(false)))
+        assertThatThrownBy(() -> dr.operations.failover(failover(false)))
                 .isInstanceOf(ApiException.class)
                 .hasMessageContaining("the port is taken");
         assertThat(dr.controller.problem()).contains("the port is taken");
@@ -229,13 +229,13 @@ class SiteStateMachineDriverTest {
     void aFencedSiteGoesOnByForceOnly() throws Exception {
         FakeSite local = start(Site.LOCAL, SiteRole.FENCED, FIRST, TAKEN);
         local.awaitRole(SiteRole.FENCED);
-        PreflightView before = local.controller.preflight();
+        PreflightView before = local.operations.preflight();
         assertThat(before.verdict()).isEqualTo(PreflightView.Verdict.NEEDS_FORCE);
         assertThat(before.refusals().getFirst()).contains("FENCED", "2.dr", "--force");
-        assertThatThrownBy(() -> local.controller.failover(failover(false)))
+        assertThatThrownBy(() -> local.operations.failover(failover(false)))
                 .isInstanceOf(ApiException.class)
                 .hasMessageContaining("FENCED");
-        assertThat(local.controller.failover(failover(true)).epoch()).isEqualTo("3.local");
+        assertThat(local.operations.failover(failover(true)).epoch()).isEqualTo("3.local");
     }
 
     /** A new role is visible before its step's effects are done, so a command can begin in between. */
@@ -249,10 +249,10 @@ class SiteStateMachineDriverTest {
         local.awaitRole(SiteRole.FENCED);
         Requests.Failover forced = failover(true);
         CompletableFuture<FailoverView> done =
-                CompletableFuture.supplyAsync(() -> local.controller.failover(forced));
+                CompletableFuture.supplyAsync(() -> local.operations.failover(forced));
         FakeSite.eventually(
                 "the failover has begun",
-                () -> local.controller.switchProgress(forced.operation()).isPresent());
+                () -> local.operations.switchProgress(forced.operation()).isPresent());
         released.complete(null);
         assertThat(done.get(30, TimeUnit.SECONDS).epoch()).isEqualTo("3.local");
     }
@@ -264,7 +264,7 @@ class SiteStateMachineDriverTest {
         local.unavailable.put(StateCommand.SwitchPrepare.class, 1);
         Requests.Switchover move =
                 new Requests.Switchover("dr", "ada", "tidy", UUID.randomUUID(), null, null);
-        assertThatThrownBy(() -> local.controller.switchover(move))
+        assertThatThrownBy(() -> local.operations.switchover(move))
                 .isInstanceOf(ApiException.class)
                 .hasMessageContaining("nobody leads");
         local.awaitRole(SiteRole.ACTIVE);
@@ -397,7 +397,7 @@ class SiteStateMachineDriverTest {
 
     private static CompletableFuture<SwitchoverView> moveWithoutDrain(FakeSite local) {
         return CompletableFuture.supplyAsync(() ->
-                local.controller.switchover(
+                local.operations.switchover(
                         new Requests.Switchover("dr", "ada", "tidy", UUID.randomUUID(), 0, 1)));
     }
 
@@ -408,10 +408,10 @@ class SiteStateMachineDriverTest {
         local.protectsAtOnce = false;
         CompletableFuture<?> move = movePastItsBarrier(local);
         local.isSilent("d1");
-        PreflightView before = local.controller.preflight();
+        PreflightView before = local.operations.preflight();
         assertThat(before.verdict()).isEqualTo(PreflightView.Verdict.NEEDS_FORCE);
         assertThat(before.refusals().getFirst()).contains("rolls the switchover back");
-        assertThat(local.controller.failover(failover(true)).epoch()).isEqualTo("3.local");
+        assertThat(local.operations.failover(failover(true)).epoch()).isEqualTo("3.local");
         assertThatThrownBy(() -> move.get(30, TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
                 .hasMessageContaining("rolled back");
@@ -422,19 +422,19 @@ class SiteStateMachineDriverTest {
         FakeSite local = inSync();
         local.protectsAtOnce = false;
         UUID operation = UUID.randomUUID();
-        assertThat(local.controller.switchProgress(operation)).isEmpty();
+        assertThat(local.operations.switchProgress(operation)).isEmpty();
         CompletableFuture<SwitchoverView> move = movePastItsBarrier(local, operation);
-        MoveView under = local.controller.switchProgress(operation).orElseThrow();
+        MoveView under = local.operations.switchProgress(operation).orElseThrow();
         assertThat(under.operation()).isEqualTo(operation);
         assertThat(under.steps().stream().map(StepView::name))
                 .startsWith("pre-flight", "drain", "barrier")
                 .doesNotContain("activate");
         assertThat(under.doing()).isEqualTo("commits the change of active site");
-        assertThat(local.controller.switchProgress(UUID.randomUUID())).isEmpty();
+        assertThat(local.operations.switchProgress(UUID.randomUUID())).isEmpty();
         local.answers("d1", SiteRole.ACTIVE, TAKEN, TAKEN, true);
         List<StepView> all = move.get(30, TimeUnit.SECONDS).steps();
         assertThat(all).startsWith(under.steps().toArray(StepView[]::new));
-        assertThat(local.controller.switchProgress(operation).map(MoveView::steps)).contains(all);
+        assertThat(local.operations.switchProgress(operation).map(MoveView::steps)).contains(all);
     }
 
     /** Begins a planned move to DR and waits for its last entry. */
@@ -447,7 +447,7 @@ class SiteStateMachineDriverTest {
             FakeSite local, UUID operation) throws InterruptedException {
         CompletableFuture<SwitchoverView> move =
                 CompletableFuture.supplyAsync(() ->
-                        local.controller.switchover(
+                        local.operations.switchover(
                                 new Requests.Switchover(
                                         "dr", "ada", "tidy", operation, null, null)));
         FakeSite.eventually(
