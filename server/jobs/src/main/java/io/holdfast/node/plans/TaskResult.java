@@ -1,7 +1,9 @@
 package io.holdfast.node.plans;
 
+import io.holdfast.agent.proto.v1.ActionReply;
 import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Site;
 
 /** How an attempt of a task has ended. */
 record TaskResult(TaskState state, String message) {
@@ -11,6 +13,14 @@ record TaskResult(TaskState state, String message) {
 
     static TaskResult failed(String message) {
         return new TaskResult(TaskState.FAILED, message);
+    }
+
+    static TaskResult of(ActionReply reply, Site machine) {
+        if (!reply.getSucceeded()) {
+            return failed("On its machine at " + machine.word() + ": " + reply.getMessage());
+        }
+        return new TaskResult(
+                reply.getWarns() ? TaskState.WARNING : TaskState.DONE, reply.getMessage());
     }
 
     /** @param prefix comes before the message of a job that is complete */

@@ -255,10 +255,7 @@ final class TaskWorker {
                                     client.id(),
                                     Outage.MAX.plusSeconds(task.timeoutSeconds()))
                             .act(order);
-            return reply.getSucceeded()
-                    ? TaskResult.done(reply.getMessage())
-                    : TaskResult.failed(
-                            "On its machine at " + machine.word() + ": " + reply.getMessage());
+            return TaskResult.of(reply, machine);
         } catch (StatusRuntimeException e) {
             return switch (e.getStatus().getCode()) {
                 case UNAVAILABLE ->

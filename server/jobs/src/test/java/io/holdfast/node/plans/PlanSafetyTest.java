@@ -2,6 +2,7 @@ package io.holdfast.node.plans;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.agent.proto.v1.ActionReply;
 import io.holdfast.node.api.BrowseApi.ChangeList;
 import io.holdfast.node.api.BrowseApi.PathChange;
 import io.holdfast.node.api.PlanRun.TaskState;
@@ -9,6 +10,7 @@ import io.holdfast.node.api.RunMode;
 import io.holdfast.node.plans.RestoreRules.Standing;
 import io.holdfast.node.plans.RestoreRules.Verdict;
 import io.holdfast.standard.Micros;
+import io.holdfast.standard.Site;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -51,6 +53,12 @@ class PlanSafetyTest {
             Verdict verdict) {
         assertThat(RestoreRules.decide(mode, source, standing, () -> isOwn, () -> otherRuns))
                 .isEqualTo(verdict);
+    }
+
+    @Test
+    void aGuestThatStaysOffForLackOfEvidenceIsAWarning() {
+        ActionReply reply = ActionReply.newBuilder().setSucceeded(true).setWarns(true).build();
+        assertThat(TaskResult.of(reply, Site.DR).state()).isEqualTo(TaskState.WARNING);
     }
 
     @Test
