@@ -56,7 +56,7 @@ record NetworkDisks(Path sysfs) {
             for (Path link : links.toList()) {
                 targets.add(link.toRealPath());
             }
-            return targets;
+            return List.copyOf(targets);
         }
     }
 }
