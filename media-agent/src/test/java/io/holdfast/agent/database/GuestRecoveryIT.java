@@ -91,6 +91,25 @@ class GuestRecoveryIT extends LibvirtMachine {
     }
 
     @Test
+    void aPlanReplacesOnlyADeviceThatIsBlankOrThisMachinesOwn() throws Exception {
+        sh(
+                """
+                head -c 1M /dev/urandom >night.img; truncate -s 2M lun; ln -s $(losetup --find --show lun) loop-lun
+                """);
+        Backup night = host.backup(disk("night.img")).complete();
+        String guarded = disk("loop-lun") + "?guarded";
+        complete(host.restore(night, guarded, ClientMachine::overwrite));
+        sh("echo noon | dd of=loop-lun conv=fsync");
+
+        assertThat(failed(host.restore(night, guarded, ClientMachine::overwrite)))
+                .contains("may be the other machine's", "--always");
+        sh("head -c 4 loop-lun | grep -q noon; echo $PWD/loop-lun >agent/network-mounts");
+
+        complete(host.restore(night, guarded, ClientMachine::overwrite));
+        sh("cmp -n 1M night.img loop-lun; rm agent/network-mounts");
+    }
+
+    @Test
     void aPlanLeavesDisksOnANetworkMountAlone() throws Exception {
         guest("shared", BIOS, "");
         Backup backup = host.backup("libvirt://shared").complete();

@@ -4,6 +4,7 @@ import io.holdfast.agent.files.BlockFile;
 import io.holdfast.agent.files.FreeSpaceCheck;
 import io.holdfast.agent.files.ImageLock;
 import io.holdfast.agent.files.LvmSnapshots;
+import io.holdfast.agent.files.NetworkMounts;
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.DumpWriter;
@@ -202,6 +203,9 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
             throw JobFailed.refusal(
                     image.path()
                             + " exists; nothing was restored. Name a new file with --target, or replace its contents with --overwrite");
+        }
+        if (isDevice && Flag.GUARDED.isIn(output) && !warm.isRecorded()) {
+            NetworkMounts.requireOwnDevice(home, image.path());
         }
         ImageRestorer restorer = new ImageRestorer(stored, stream);
         long freedBytes =

@@ -3,8 +3,10 @@ package io.holdfast.agent.files;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.standard.TextFiles;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +21,9 @@ import java.util.stream.Stream;
 public final class NetworkMounts {
     /** In the agent's folder for data: the confirmed sources, such as {@code nas:/export}, one per line. */
     private static final String FILE_NAME = "network-mounts";
+
+    /** Partition tables, file systems and databases all write within this start of a device. */
+    private static final int SIGNATURE_BYTES = 1 << 20;
 
     /** With cluster file systems, and autofs, whose real type is not known before it is used. */
     private static final Set<String> SHARED_TYPES =
@@ -39,13 +44,7 @@ public final class NetworkMounts {
     /** Refuses a target that is on, or contains, a network mount or disk that is not confirmed. */
     public static void requireConfirmed(Path home, Path target) throws IOException {
         Path file = home.resolve(FILE_NAME);
-        List<String> confirmed =
-                Files.exists(file)
-                        ? TextFiles.decode(Files.readAllBytes(file))
-                                .lines()
-                                .map(String::strip)
-                                .toList()
-                        : List.of();
+        List<String> confirmed = confirmedIn(file);
         Path real = resolveLinks(target); // first, since it may trigger an automount
         MountTable table = MountTable.read();
         Optional<MountTable.Mount> found = firstUnconfirmed(table, real, confirmed);
@@ -58,6 +57,28 @@ public final class NetworkMounts {
         if (disk.isPresent()) {
             throw refusal(target + " is on the network disk", disk.get(), file);
         }
+    }
+
+    /** Refuses a device with data of unknown origin that is not confirmed. A disk that a hypervisor shares looks like a local one. */
+    public static void requireOwnDevice(Path home, Path device) throws IOException {
+        Path file = home.resolve(FILE_NAME);
+        if (!confirmedIn(file).contains(device.toString()) && !beginsBlank(device)) {
+            throw refusal(
+                    "There is data that may be the other machine's on", device.toString(), file);
+        }
+    }
+
+    private static boolean beginsBlank(Path device) throws IOException {
+        try (InputStream in = Files.newInputStream(device)) {
+            byte[] start = in.readNBytes(SIGNATURE_BYTES);
+            return Arrays.equals(start, new byte[start.length]);
+        }
+    }
+
+    private static List<String> confirmedIn(Path file) throws IOException {
+        return Files.exists(file)
+                ? TextFiles.decode(Files.readAllBytes(file)).lines().map(String::strip).toList()
+                : List.of();
     }
 
     /** The target itself if it is a device, or the source of a mount. A machine that boots from a SAN has that disk to itself. */
