@@ -183,7 +183,7 @@ public record ClientResource(
     private static boolean hasPassword(Source named) {
         return named.params().stream()
                 .anyMatch(p ->
-                        p instanceof Identifier.Param.KeyValue(String key, _)
+                        p instanceof Identifier.Param.KeyValue(String key, String _)
                                 ? key.equalsIgnoreCase("password")
                                 : p.value().startsWith("password="));
     }

@@ -32,9 +32,9 @@ public record DomainKeyResource(
             throw new FormatException("key epoch", Integer.toString(keyEpoch), "1 or more");
         }
         slots = Collections.unmodifiableSortedMap(new TreeMap<>(slots));
-        slots.forEach((slot, sealed) -> {
+        slots.forEach((slot, bytes) -> {
             ResourceInfo.requireText("key slot name", slot);
-            if (sealed.length == 0 || sealed.length > MAX_SLOT_BYTES) {
+            if (bytes.length == 0 || bytes.length > MAX_SLOT_BYTES) {
                 throw new FormatException(
                         "key slot", slot, "1 to " + MAX_SLOT_BYTES + " sealed bytes");
             }
@@ -102,8 +102,8 @@ public record DomainKeyResource(
         Map<String, String> info = new TreeMap<>();
         info.put("domain", domain.toString());
         info.put("keyEpoch", Integer.toString(keyEpoch));
-        slots.forEach((slot, sealed) ->
-                info.put(SLOT_KEY_PREFIX + slot, Base64.getEncoder().encodeToString(sealed)));
+        slots.forEach((slot, bytes) ->
+                info.put(SLOT_KEY_PREFIX + slot, Base64.getEncoder().encodeToString(bytes)));
         return ResourceInfo.newResource(id, Resource.Type.DOMAIN_KEY, name, info);
     }
 

@@ -108,7 +108,7 @@ public record Source(String method, String what, List<Param> params) {
 
     private static boolean namesOtherSystem(Param param) {
         return switch (param) {
-            case KeyValue(String key, _) -> key.equals("device") || key.equals("IP");
+            case KeyValue(String key, String _) -> key.equals("device") || key.equals("IP");
             case Positional(String word) -> Endpoint.ofAddress(word).isPresent();
         };
     }
@@ -181,7 +181,7 @@ public record Source(String method, String what, List<Param> params) {
                 ? List.of()
                 : input.params().stream()
                         .filter(param ->
-                                param instanceof KeyValue(String key, _) && key.equals(PARAM))
+                                param instanceof KeyValue(String key, String _) && key.equals(PARAM))
                         .map(Param::value)
                         .toList();
     }
@@ -213,7 +213,7 @@ public record Source(String method, String what, List<Param> params) {
                 output.params().stream()
                         .filter(p ->
                                 !RESTORE_OPTIONS.contains(
-                                        p instanceof KeyValue(String key, _)
+                                        p instanceof KeyValue(String key, String _)
                                                 ? key + ":"
                                                 : p.value()))
                         .toList(),

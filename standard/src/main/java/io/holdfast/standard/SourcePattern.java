@@ -34,7 +34,7 @@ public record SourcePattern(Source source) {
     /** Returns advice for fixing the parameters; empty if they are valid. */
     Optional<String> correction() {
         return source.params().stream()
-                        .allMatch(p -> p instanceof KeyValue(String key, _) && PARAMS.contains(key))
+                        .allMatch(p -> p instanceof KeyValue(String key, String _) && PARAMS.contains(key))
                 ? Optional.empty()
                 : Optional.of(
                         "Repeat 'except' for each guest to leave out: libvirt://*?except:old01,except:test-*. The other parameters are skip and checkpoints");
@@ -61,7 +61,7 @@ public record SourcePattern(Source source) {
     }
 
     private static boolean isExcept(Param param) {
-        return param instanceof KeyValue(String key, _) && key.equals(EXCEPT_PARAM);
+        return param instanceof KeyValue(String key, String _) && key.equals(EXCEPT_PARAM);
     }
 
     /** Only {@code *} is special. A regular expression could take exponential time. */

@@ -273,7 +273,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                 List<DumpCheck> dumps = List.of();
                 if (problems().isEmpty()) {
                     try (PieceReader piece =
-                            PieceReader.open(storage, sealed -> sealed.open(keys), header)) {
+                            PieceReader.open(storage, stored -> stored.open(keys), header)) {
                         dumps =
                                 new DumpLoadCheck(options.folder().resolveSibling(""))
                                         .run(piece, folder, false, monitor);

@@ -233,7 +233,7 @@ public final class JobCommand {
         }
 
         private static String name(Identifier.Param param) {
-            return param instanceof KeyValue(String key, _) ? key + ":" : param.value();
+            return param instanceof KeyValue(String key, String _) ? key + ":" : param.value();
         }
 
         private static ResourceView clientAt(ClusterClient cluster, Endpoint address) {

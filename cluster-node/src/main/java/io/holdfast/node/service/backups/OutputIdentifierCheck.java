@@ -45,7 +45,7 @@ public final class OutputIdentifierCheck {
     /** Ignores the {@code piece} parameter: every backup gets a new id, and the output may be copied from another job. */
     private static List<Identifier.Param> comparableParams(Identifier output) {
         return output.params().stream()
-                .filter(param -> !(param instanceof KeyValue(String key, _) && key.equals("piece")))
+                .filter(param -> !(param instanceof KeyValue(String key, String _) && key.equals("piece")))
                 .toList();
     }
 }

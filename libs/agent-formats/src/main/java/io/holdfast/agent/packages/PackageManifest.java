@@ -278,7 +278,7 @@ public record PackageManifest(
         return switch (code) {
             case WholeAgent _ -> "everything: it is the agent";
             case PartOfAgent _ -> "everything: it is a part of the agent";
-            case Confined(_, _, _, Access touches, _, _) -> {
+            case Confined(var _, var _, var _, Access touches, var _, var _) -> {
                 StringJoiner all = new StringJoiner("; ").setEmptyValue("nothing but its stream");
                 if (touches.location()) {
                     all.add("the job's location");

@@ -105,7 +105,7 @@ public final class MethodRegistry {
                 continue;
             }
             String name =
-                    param instanceof Identifier.Param.KeyValue(String key, _) ? key : param.value();
+                    param instanceof Identifier.Param.KeyValue(String key, String _) ? key : param.value();
             // Omits the identifier, since nodes truncate an agent's messages to 300 characters.
             if (i == 0 && firstWord(identifier).isPresent()) {
                 throw RpcErrors.refused(

@@ -31,7 +31,7 @@ public record Parameters(List<String> words, List<String> keys) {
         return equals(ANY)
                 || switch (param) {
                     case Identifier.Param.Positional(String word) -> words.contains(word);
-                    case Identifier.Param.KeyValue(String key, _) -> keys.contains(key);
+                    case Identifier.Param.KeyValue(String key, String _) -> keys.contains(key);
                 };
     }
 

@@ -153,7 +153,7 @@ public final class VolumeMethod implements Method {
                         && Source.of(identifier).isPresent()
                         && naming.stream()
                                 .allMatch(p ->
-                                        !(p instanceof Param.KeyValue(String key, _))
+                                        !(p instanceof Param.KeyValue(String key, String _))
                                                 || VOLUME_PARAMS.contains(key));
         String location = identifier.location();
         // A snapshot's location becomes a program argument.
@@ -171,7 +171,7 @@ public final class VolumeMethod implements Method {
     }
 
     private static boolean isHost(Param param) {
-        return param instanceof Param.KeyValue(String key, _) && key.equals("IP");
+        return param instanceof Param.KeyValue(String key, String _) && key.equals("IP");
     }
 
     /** Rewrites an identifier to point below the volume's mount point. */
